@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from itertools import count, filterfalse
 from typing import Any, Final, TypeAlias
 from unicodedata import normalize
 
@@ -123,6 +124,11 @@ class Table:
         try:
             return self._known(keys)
         except KeyError:  # some are new
+            if keys is values and type(self) is Table:  # each is its own key: all at once
+                new = [*filterfalse(self._codes.__contains__, dict.fromkeys(keys))]
+                self._codes.update(zip(new, count(len(self.values))))
+                self.values += new
+                return self._known(keys)
             for key, value in zip(keys, values, strict=True):
                 if key not in self._codes:
                     self._new(key, value)

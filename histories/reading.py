@@ -6,7 +6,7 @@ import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, BinaryIO, Final, TypeVar
 
 import msgspec
 
@@ -21,7 +21,7 @@ from .header import EMPTY_HEADER, Header, NilRead, Order
 from .history import History
 from .long_draft import LongDraft
 from .pages import Paged, PageFile
-from .sources import DEFAULT_LIMITS, Limits, open_source
+from .sources import DEFAULT_LIMITS, Limits, Source, open_source
 from .values import Value
 
 D = TypeVar("D", bound=Draft)
@@ -47,6 +47,13 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         """The history in this file or frame; see `read_history`."""
         return self._read_into(self._prepared(Draft(self.limits)), path, History.of_draft)
 
+    def read_stream(self, stream: BinaryIO, name: str) -> History:
+        """The same for a file that is open, and has this name in messages."""
+        if self.encoding is not None:
+            must_be_known(self.encoding)
+        source = Source(stream, name, self.limits, is_history, self.encoding)
+        return self._read_source(self._prepared(Draft(self.limits)), source, History.of_draft)
+
     @contextmanager
     def pages(self, path: Path | str | Any) -> Iterator[Paged]:
         """The same for those who only write it; it may be longer than the memory."""
@@ -67,16 +74,19 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         with open_source(
             Path(path) if not isinstance(path, str) else path, self.limits, is_history, self.encoding
         ) as source:
-            try:
-                codec = recognise(source, draft, CODECS if self.format is None else [named(self.format, CODECS)])
-                codec.read(source, draft)
-                if source.passed_over:
-                    draft.notes.append(f"passed over {source.passed_over} lines of the log that are no events")
-                if source.taken_for:
-                    draft.notes.append(f"not in UTF-8, and taken for {source.taken_for}; --encoding names another")
-                return finish(draft, self._header(draft), source.path)
-            except MalformedHistory as problem:
-                raise problem.located(path=source.path) from problem
+            return self._read_source(draft, source, finish)
+
+    def _read_source(self, draft: D, source: Source, finish: Callable[[D, Header, str | None], H]) -> H:
+        try:
+            codec = recognise(source, draft, CODECS if self.format is None else [named(self.format, CODECS)])
+            codec.read(source, draft)
+            if source.passed_over:
+                draft.notes.append(f"passed over {source.passed_over} lines of the log that are no events")
+            if source.taken_for:
+                draft.notes.append(f"not in UTF-8, and taken for {source.taken_for}; --encoding names another")
+            return finish(draft, self._header(draft), source.path)
+        except MalformedHistory as problem:
+            raise problem.located(path=source.path) from problem
 
     def _header(self, draft: Draft) -> Header:
         """What is said about the whole; what the options say counts for more than the file."""

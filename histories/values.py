@@ -153,6 +153,8 @@ def to_json(value: Any) -> str:
         return msgspec.json.encode(value, enc_hook=_encode).decode()
     except (OverflowError, RecursionError):
         return json.dumps(thaw(value), separators=(",", ":"), ensure_ascii=False)
+    except UnicodeEncodeError:  # half of a surrogate pair, in a message that refuses it
+        return json.dumps(thaw(value), separators=(",", ":"))
 
 
 def _encode(value: Any) -> Any:

@@ -11,6 +11,7 @@ _Columns: TypeAlias = tuple[_Column, _Column, _Column, int]
 _Answer: TypeAlias = tuple[npt.NDArray[np.uint32] | None, int, int | None, bool, list[int]]
 _Table: TypeAlias = npt.NDArray[np.int64]
 _Clocks: TypeAlias = npt.NDArray[np.int32]
+_Coded: TypeAlias = tuple[str, list[npt.NDArray[np.int32]], list[_Column]]
 _Lanes: TypeAlias = tuple[_Column, _Column, int]
 
 def search_cells(
@@ -35,6 +36,8 @@ def decide_directly(
     lists: tuple[_Column, _Column, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32] | None, int | None] | None]: ...
 def element_places(values: tuple[object, ...], added: _Column, answers: _Column) -> tuple[_Column, _Column] | None: ...
+def code_lines(lines: Sequence[bytes], answer: str | None) -> _Coded | None: ...
+def code_array(text: str, answer: str | None) -> _Coded | None: ...
 def edn_as_json(text: str) -> str | None: ...
 
 class Precedence:

@@ -10,6 +10,7 @@ from typing import Any, Final, Literal, Protocol, TypeAlias
 
 import msgspec
 import numpy as np
+import numpy.typing as npt
 
 from ..builder import ColumnsBuilder
 from ..columns import NO_TIME, Columns, order_of, reordered
@@ -151,6 +152,13 @@ class Draft:
         self._builder.extend(**columns)
         self._indices.extend(place for place in index if place is not None)
         self._lines.extend(range(first, first + len(self._builder) - begin))
+        self._grown()
+
+    def add_columns(self, first: int, columns: Columns, indices: npt.NDArray[np.int64]) -> None:
+        """The same for events that are columns already, with the indices of those that have one."""
+        self._builder.add_columns(columns)
+        self._indices.frombytes(indices.tobytes())
+        self._lines.frombytes((first + columns.index).astype(np.int64).tobytes())
         self._grown()
 
     def add_rows(self, lines: Sequence[int], **columns: Sequence[Any]) -> None:

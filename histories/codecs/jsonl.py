@@ -180,8 +180,8 @@ def add_header(told: dict[str, Any], draft: Draft) -> None:
     """
     if draft.header is not EMPTY_HEADER or len(draft):
         raise MalformedHistory("a second header", hint="Only the first line may be a header; split the file here")
-    if whole(told["upheld"]) != VERSION or isinstance(told["upheld"], bool):
-        raise MalformedHistory(f"format {brief(told['upheld'])}; this upheld reads format {VERSION}", field="upheld")
+    if whole(version := told.get("upheld")) != VERSION or isinstance(version, bool):
+        raise MalformedHistory(f"format {brief(version)}; this upheld reads format {VERSION}", field="upheld")
     depth_max = draft.limits.depth_max
     known: dict[str, Any] = {name: told[name] for name in _HEADER_TYPES if told.get(name) is not None}
     for name, value in known.items():

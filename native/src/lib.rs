@@ -8,6 +8,7 @@ pub mod collections;
 pub mod conflicts;
 pub mod direct;
 pub mod edn;
+pub mod events;
 pub mod gallop;
 pub mod heads;
 pub mod linearizability;
@@ -27,6 +28,8 @@ mod _core {
     use crate::bindings::direct::decide_directly;
     #[pymodule_export]
     use crate::bindings::edn::edn_as_json;
+    #[pymodule_export]
+    use crate::bindings::events::{code_array, code_lines};
     #[pymodule_export]
     use crate::bindings::linearizability::{search_cells, search_model};
     #[pymodule_export]

@@ -10,6 +10,7 @@ pub mod causality;
 pub mod collections;
 pub mod direct;
 pub mod edn;
+pub mod events;
 pub mod linearizability;
 pub mod parts;
 pub mod views;
