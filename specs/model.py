@@ -24,7 +24,7 @@ from typing import Any, NamedTuple, Protocol, TypeVar
 
 import msgspec
 
-from ..histories.event import Missing, Process
+from ..histories.event import MISSING, Missing, Process
 from ..histories.history import History
 from ..histories.values import Value
 
@@ -65,6 +65,22 @@ class ActsAs(NamedTuple):
     otherwise: ActsAs | None = None
 
 
+class Touch(NamedTuple):
+    """What an operation did to one cell of an object, if it took effect.
+
+    Attributes:
+        cell: which; None where there is one.
+        found: what the cell held before; MISSING where the operation does not tell.
+        left: what it wrote; MISSING for nothing.
+        appends: whether that is a string which it added to the end of what was there.
+    """
+
+    cell: Value = None
+    found: Value | Missing = MISSING
+    left: Value | Missing = MISSING
+    appends: bool = False
+
+
 class Model(Protocol[S]):
     """A sequential specification.
 
@@ -89,9 +105,14 @@ class Model(Protocol[S]):
       any; `appends` are the actions that put their argument, a string, at its end;
     - `may_begin(told) -> Iterable[S]`: for an object that is no cell: states in which it may have begun, by all that was asked
       and answered, in the order in which it ended;
+    - `adds_up = True`: every update counts in what is read later, so that a story cannot do without it;
     - `examine(call)`: raises `MalformedHistory` where the argument is none that the action takes;
     - `acts_as: ActsAs | None`: the kind of object that it is, where it is one that is decided without a search; it is asked of
       the very class of the model, since one that is derived from it may do anything;
+    - `leaves(call, result) -> Iterable[S]`: the one state that follows on this answer whatever was before, or none; a search for what is
+      wrong can start there;
+    - `touches(call, result) -> Iterable[Touch]`, with `cells_start`, what cells hold at first: one touch for each cell that is read or
+      written; the search is spared orders in which values are read at the wrong time. These three are not inherited, either;
     - `by_process = True`: `call.process` is needed (a mutex knows its holder);
     - `name: str`: what it is called; by default the name of its class;
     - `starting(value) -> Model`: the same model with `value` for the `initial` of a history's header, or itself where it
@@ -162,6 +183,16 @@ def acts_as(model: Model[Any]) -> ActsAs | None:
     """The kind of object that the model says it is."""
     found: ActsAs | None = getattr(model, "acts_as", None) if "acts_as" in vars(type(model)) else None
     return found
+
+
+def is_shipped(model: Model[Any]) -> bool:
+    """Whether it is one of our own, and not just derived from one."""
+    return type(model).__module__.startswith(f"{__package__}.objects")
+
+
+def member(model: Model[Any], name: str) -> Any:
+    """An optional member that verdicts rest on; None where there is none, or somebody's class only inherits it."""
+    return getattr(model, name, None) if is_shipped(model) or name in vars(type(model)) else None
 
 
 def shard_of(model: Model[Any], call: Call) -> Value:

@@ -123,7 +123,7 @@ ASKED: Final[Mapping[str, Mapping[str, st.SearchStrategy[Any]]]] = {
     },
     "lossy-map": {"get": NOTHING, "set": SMALL, "delete": NOTHING},
     "multi-register": {"txn": TRANSACTIONS},
-    **dict.fromkeys(("queue", "priority-queue", "bag", "bounded-queue"), QUEUE),
+    **dict.fromkeys(("queue", "priority-queue", "bag", "bounded-queue", "blocking-queue", "relaxed-queue"), QUEUE),
     "deque": {"pop_front": NOTHING, "push_front": SMALL, "pop_back": NOTHING, "push_back": SMALL},
     "stack": {"pop": NOTHING, "push": SMALL, "peek": NOTHING},
     "counter": {"read": NOTHING, "add": SMALL},

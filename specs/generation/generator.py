@@ -158,11 +158,11 @@ class PlayedStage:
         assert doing is not None, "only what has begun can end"
         call, result, fate = doing
         self._open[slot] = None
-        if fate == _ANSWERED:
-            if result is _LATER:
-                result = self._objects.perform(call, luck >> 12, self._names[slot])
+        if fate == _ANSWERED and result is _LATER:
+            result = self._objects.perform(call, luck >> 12, self._names[slot])
+        if fate == _ANSWERED and result is not MISSING:
             self._tell(slot, "ok", call, f'"value":{_told(result)},')
-        elif fate == _FAILING:
+        elif fate != _PENDING:  # whoever would have to wait gives up
             self._tell(slot, "fail", call, '"error":"refused",')
         else:
             self._tell(slot, "info", call, '"error":"timeout",')

@@ -189,11 +189,12 @@ SCENES: Final[Mapping[str, Mapping[str, Scene]]] = {
     },  # nobody can tell a sum that was never reached from a pending one
     "queue": _QUEUED,
     "bounded-queue": _QUEUED,
+    "relaxed-queue": _QUEUED,
     "priority-queue": waiting("enqueue", "dequeue", first_comes_first=False),
     "bag": {name: scene for name, scene in _QUEUED.items() if name != "out-of-order"},
     "deque": waiting("push_back", "pop_front", first_comes_first=True),
     "stack": waiting("push", "pop", first_comes_first=False),
     **dict.fromkeys(("mutex", "owned-mutex", "reentrant-mutex", "fenced-mutex", "semaphore"), _LOCKED),
-    **{model: {} for model in ("set", "multiset", "log", "unique-ids", "lru-cache")},
+    **{model: {} for model in ("set", "multiset", "log", "unique-ids", "lru-cache", "blocking-queue")},
 }
 """The anomalies that can be planted, by model and by name; names are those of `specs.consistency` and of the checkers."""

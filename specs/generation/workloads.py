@@ -161,6 +161,8 @@ WORKLOADS: Final[Mapping[str, Workload]] = {
     "priority-queue": _QUEUE,
     "bag": _QUEUE,
     "bounded-queue": _QUEUE,
+    "blocking-queue": _QUEUE,
+    "relaxed-queue": _QUEUE,
     "deque": Workload(ask=_deque, change=lambda _, key, number, __: Call("push_back", key, number)),
     "stack": Workload(ask=_waiting("push", "pop"), change=lambda _, key, number, __: Call("push", key, number)),
     "mutex": _LOCK,

@@ -3,7 +3,7 @@
 from .append_list import AppendList
 from .bag import Bag, PriorityQueue
 from .bank import Bank
-from .bounded_queue import BoundedQueue
+from .bounded_queue import BlockingQueue, BoundedQueue
 from .cas_register import CasRegister
 from .counter import Counter
 from .deque import Deque
@@ -20,6 +20,7 @@ from .one_value import OneValue
 from .queue import Queue, Stack
 from .register import Register
 from .registry import MODELS, Guess, guess_model, model_named
+from .relaxed_queue import RelaxedQueue
 from .semaphore import Semaphore
 from .unique_ids import UniqueIds
 
@@ -28,6 +29,7 @@ __all__ = [
     "AppendList",
     "Bag",
     "Bank",
+    "BlockingQueue",
     "BoundedQueue",
     "CasRegister",
     "Counter",
@@ -49,6 +51,7 @@ __all__ = [
     "Queue",
     "ReentrantMutex",
     "Register",
+    "RelaxedQueue",
     "Semaphore",
     "Stack",
     "UniqueIds",

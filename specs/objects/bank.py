@@ -30,6 +30,7 @@ class Bank:
     """
 
     name: ClassVar = "bank"
+    adds_up: ClassVar = True
     actions: ClassVar = frozenset({"read", "transfer"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"transfer": True}
 
@@ -86,6 +87,11 @@ class Bank:
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
         """Balances do not show what was moved."""
         return ()
+
+    def leaves(self, call: Call, result: Value) -> Iterator[Map]:
+        """A read tells all balances."""
+        if call.action == "read" and isinstance(result, Map) and all(type(each) is int for each in result.values()):
+            yield result
 
     def explain(self, state: Map, call: Call) -> str:  # noqa: ARG002  # whatever is asked, all balances are what counts
         """The balances, in words."""

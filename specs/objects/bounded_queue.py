@@ -47,3 +47,16 @@ class BoundedQueue(Queue):
     def is_pure(self, call: Call, result: Value) -> bool:
         """To find no room changes nothing, either."""
         return result is False if call.action == "enqueue" else super().is_pure(call, result)
+
+
+class BlockingQueue(BoundedQueue):
+    """First in, first out: `enqueue` waits until there is room, and `dequeue` until there is an element; `peek` does not wait."""
+
+    name: ClassVar = "blocking-queue"
+    acknowledgements: ClassVar[Mapping[str, Value]] = Queue.acknowledgements
+
+    def step(self, state: Waiting, call: Call) -> Iterator[tuple[Waiting, Value]]:
+        """What waits afterwards, and the answer; nothing while the caller has to wait."""
+        for after, answer in super().step(state, call):
+            if after is not state or call.action == "peek":
+                yield after, None if call.action == "enqueue" else answer

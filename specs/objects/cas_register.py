@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import ClassVar
 
+from ...histories.event import Missing
 from ...histories.values import Value, same
-from ..model import ActsAs, Call
+from ..model import ActsAs, Call, Touch
 from .cell import old_and_new
 from .register import Register
 
@@ -39,6 +40,13 @@ class CasRegister(Register):
     def is_pure(self, call: Call, result: Value) -> bool:
         """A read changes nothing, nor does a cas that was refused."""
         return super().is_pure(call, result) or (call.action == "cas" and result is False)
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """A cas that is not refused finds one value, and leaves another."""
+        if call.action != "cas":
+            yield from super().touches(call, result)
+        elif result is not False:
+            yield Touch(None, *old_and_new(call))
 
     def puts(self, call: Call) -> tuple[Value, ...]:
         """What is written, or set."""

@@ -20,6 +20,7 @@ class Counter:
     """
 
     name: ClassVar = "counter"
+    adds_up: ClassVar = True
     actions: ClassVar = frozenset({"add", "read"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None}
 
@@ -69,6 +70,11 @@ class Counter:
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
         """A sum does not show what was added."""
         return ()
+
+    def leaves(self, call: Call, result: Value) -> Iterator[int]:
+        """A read tells the sum."""
+        if call.action == "read" and type(result) is int:
+            yield result
 
     def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
         """The sum, in words."""

@@ -96,6 +96,11 @@ class ElementSet:
         """What an addition puts in."""
         return (call.argument,) if call.action == "add" else ()
 
+    def leaves(self, call: Call, result: Value) -> Iterator[Elements]:
+        """A read tells all elements."""
+        if call.action == "read" and isinstance(result, tuple):
+            yield frozenset(map(to_json, result))
+
     def explain(self, state: Elements, call: Call) -> str:
         """Whether the element is there, in words."""
         there = "holds" if to_json(call.argument) in state else "does not hold"

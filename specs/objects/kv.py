@@ -8,8 +8,8 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
-from ..model import ActsAs, Call
-from .cell import holds, old_and_new, present
+from ..model import ActsAs, Call, Touch
+from .cell import held_after, holds, old_and_new, present
 
 
 class KeyValue:
@@ -36,6 +36,8 @@ class KeyValue:
         """What a get of an absent key answers."""
         return present(self._initial)
 
+    cells_start = absent_reads
+
     @property
     def acts_as(self) -> ActsAs:
         """Each key is a register where nothing is appended, and else a string that grows."""
@@ -60,7 +62,7 @@ class KeyValue:
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
         """The key afterwards, and the answer."""
-        held = self.absent_reads if state is None else state
+        held = self._read(state)
         match call.action:
             case "get":
                 yield state, held
@@ -95,9 +97,31 @@ class KeyValue:
             return old_and_new(call)[:1]
         return (result,) if call.action == "get" else ()
 
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """What the key reads as, before and afterwards."""
+        match call.action:
+            case "get":
+                yield Touch(found=result)
+            case "append":
+                yield Touch(left=call.argument, appends=True)
+            case "put":
+                yield Touch(left=self._read(call.argument))
+            case "delete":
+                yield Touch(left=self.absent_reads)
+            case "cas" if result is not False:
+                old, new = old_and_new(call)
+                yield Touch(found=old, left=self._read(new))
+
+    def leaves(self, call: Call, result: Value) -> Iterator[Value]:
+        """What was written, or read."""
+        return held_after(self.touches(call, result))
+
+    def _read(self, state: Value) -> Value:
+        return self.absent_reads if state is None else state
+
     def explain(self, state: Value, call: Call) -> str:
         """What the key holds, in words."""
-        return holds("key", self.absent_reads if state is None else state, call)
+        return holds("key", self._read(state), call)
 
 
 def appended(call: Call) -> str:

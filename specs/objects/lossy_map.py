@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import ClassVar
 
+from ...histories.event import Missing
 from ...histories.values import Value
-from ..model import Call
+from ..model import Call, Touch
 from .cell import holds
 from .register import Register
 
@@ -44,6 +45,13 @@ class LossyMap(Register):
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
         """What is found."""
         return (result,) if call.action == "get" else ()
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """A get that finds nothing is as good as a delete."""
+        if call.action == "get" and result is not None:
+            yield Touch(found=result)
+        else:
+            yield Touch(left=call.argument if call.action == "set" else None)
 
     def explain(self, state: Value, call: Call) -> str:
         """What the key holds, in words."""

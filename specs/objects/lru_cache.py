@@ -8,7 +8,7 @@ from typing import ClassVar, TypeAlias
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
-from ..model import Call
+from ..model import Call, Touch
 
 Entries: TypeAlias = tuple[tuple[Value, Value], ...]
 """Keys with their values, the one that was used last at the end."""
@@ -60,6 +60,13 @@ class LruCache:
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
         """What is found."""
         return (result,) if call.action == "get" and result is not None else ()
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """Whatever the room is, a value that a get did not find stays away."""
+        if call.action == "get" and result is not None:
+            yield Touch(call.key, found=result)
+        else:
+            yield Touch(call.key, left=call.argument if call.action == "put" else None)
 
     def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
         """Which keys it keeps, in words."""

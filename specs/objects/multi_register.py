@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, ClassVar, Final, TypeAlias, cast
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
-from ..model import Call
+from ..model import Call, Touch
 from .cell import present
 from .pages import Registers
 
@@ -145,6 +145,22 @@ class MultiRegister:
         """The registers that are read, each with its value."""
         told = cast("tuple[Step, ...]", result)
         return tuple((key, value) for action, key, value in told if action not in WRITES and value is not None)
+
+    @property
+    def cells_start(self) -> Value:
+        """What every register holds at first."""
+        return present(self._initial)
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterable[Touch]:
+        """For each register: what was read before the transaction wrote to it, and what it wrote last."""
+        is_known = not isinstance(result, Missing)
+        touched: dict[Any, Touch] = {}
+        for action, key, value in cast("tuple[Step, ...]", result) if is_known else steps_of(call):
+            if action in WRITES:
+                touched[identity(key)] = touched.get(identity(key), Touch(key))._replace(left=value)
+            elif is_known and not (value is None and self._skips_null):
+                touched.setdefault(identity(key), Touch(key, found=value))
+        return touched.values()
 
     def explain(self, state: Registers, call: Call) -> str:
         """What it would have read, in words."""

@@ -99,6 +99,11 @@ class Queue:
         """The element that is taken."""
         return () if call.action in self.acknowledgements or result is None else (result,)
 
+    def leaves(self, call: Call, result: Value) -> Iterator[Waiting]:
+        """Where somebody finds nothing, nothing waits."""
+        if call.action not in self.acknowledgements and result is None and None not in self.initial():
+            yield ()
+
     def explain(self, state: Waiting, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
         """What waits, in words."""
         return f"the {self.name} holds {to_json(state)}"

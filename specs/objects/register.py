@@ -7,8 +7,8 @@ from typing import ClassVar, Self
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value
-from ..model import ActsAs, Call
-from .cell import holds, present
+from ..model import ActsAs, Call, Touch
+from .cell import held_after, holds, present
 
 
 class Register:
@@ -58,6 +58,19 @@ class Register:
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
         """What is read."""
         return (result,) if call.action == "read" else ()
+
+    @property
+    def cells_start(self) -> Value:
+        """What it holds at first."""
+        return self.initial()
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """What is read, or written."""
+        yield Touch(found=result) if call.action == "read" else Touch(left=call.argument)
+
+    def leaves(self, call: Call, result: Value) -> Iterator[Value]:
+        """What was written, or read."""
+        return held_after(self.touches(call, result))
 
     def explain(self, state: Value, call: Call) -> str:
         """What it holds, in words."""

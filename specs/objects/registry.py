@@ -14,7 +14,7 @@ from ...histories.values import Value
 from ..model import Call, Model
 from .bag import Bag, PriorityQueue
 from .bank import Bank
-from .bounded_queue import BoundedQueue
+from .bounded_queue import BlockingQueue, BoundedQueue
 from .cas_register import CasRegister
 from .counter import Counter
 from .deque import Deque
@@ -28,6 +28,7 @@ from .multiset import Multiset
 from .mutex import FencedMutex, Mutex, OwnedMutex, ReentrantMutex
 from .queue import Queue, Stack
 from .register import Register
+from .relaxed_queue import RelaxedQueue
 from .semaphore import Semaphore
 from .unique_ids import UniqueIds
 
@@ -65,6 +66,8 @@ MODELS: Final[Mapping[str, ModelClass]] = {
         PriorityQueue,
         Bag,
         BoundedQueue,
+        BlockingQueue,
+        RelaxedQueue,
         Counter,
         Mutex,
         OwnedMutex,
@@ -83,7 +86,7 @@ MODELS: Final[Mapping[str, ModelClass]] = {
 UNGUESSED: Final = frozenset(
     model.name
     for model in (
-        *(Counter, Queue, Stack, Deque, PriorityQueue, Bag, BoundedQueue),
+        *(Counter, Queue, Stack, Deque, PriorityQueue, Bag, BoundedQueue, BlockingQueue, RelaxedQueue),
         *(Semaphore, ElementSet, Multiset, Log, UniqueIds, LruCache),
     )
 )

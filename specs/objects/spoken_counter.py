@@ -33,6 +33,7 @@ class SpokenCounter:
     """
 
     name: ClassVar = "counter"
+    adds_up: ClassVar = True
 
     def __init__(self, words: Mapping[str, Word], initial: Value | Missing = MISSING) -> None:
         self._words, self._initial = words, initial
