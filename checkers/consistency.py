@@ -45,6 +45,7 @@ class ConsistencyCheck:
         outside: what values may be that nobody wrote; see `reads_from`.
         linearizable: decides linearizability, which takes a model of the object; None for one that the history tells.
         problem: why nobody can tell what is read and written here, if so; what replicas come to does not hang on it.
+        steps_max: the budget of the search for a sequential order; None for its own.
         found: the verdicts of checkers, by model, as far as they were asked; what was found before an interruption stays.
     """
 
@@ -52,6 +53,7 @@ class ConsistencyCheck:
     outside: Outside = "nothing"
     linearizable: Callable[[History], Verdict] | None = None
     problem: str = ""
+    steps_max: int | None = None
     found: dict[str, Verdict] = field(default_factory=dict)
 
     def ask(self, ids: Iterable[str]) -> None:
@@ -162,7 +164,8 @@ class ConsistencyCheck:
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, self.problem, checker="consistency")))
         elif ids and checker:
             module = import_module(f".{checker}", __package__)
-            self.found.update(module.decide(self.history, ids, outside=self.outside))
+            budget = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
+            self.found.update(module.decide(self.history, ids, outside=self.outside, **budget))
 
     def _try_linearizable(self) -> None:
         """Decide linearizability where a model of the object can be told; nobody asked for it by name."""

@@ -108,6 +108,7 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
         AnomalyKind("cyclic-past", "hb U { w' -> w : w' hb r reading w }, for one r, has a cycle", "no order of its past suits all that one transaction read"),
         AnomalyKind("cyclic-arbitration", "hb U { w' -> w : w' hb r reading w } has a cycle", "no single order of the writes suits all reads"),
         AnomalyKind("cyclic-time", "hb U rb U { w' -> w : w' hb r reading w } has a cycle", "no single order that keeps real time suits all reads"),
+        AnomalyKind("no-single-order", "so, reads-from and overwrites have a cycle for every order of writes", "no one order of the writes suits the reads of all sessions"),
         AnomalyKind("cyclic-view", "the view of one session has a cycle", "no order of the writes suits the reads of one session"),
         AnomalyKind("view-initial-read", "w(x) comes before r(x, initial) in the view of its session", "the initial value is read in a session whose reads imply an earlier write"),
         # sessions

@@ -1,0 +1,74 @@
+"""Sequential consistency, on the litmus tests of memory models and on replicas that lag. The laws hold it against brute force."""
+
+from __future__ import annotations
+
+from bisect import bisect
+from dataclasses import replace
+from random import Random
+
+import pytest
+
+from upheld.checkers.causality.witness import NoWitness
+from upheld.checkers.sequential.decision import decide
+from upheld.checkers.verdict import word
+from upheld.histories.notation import parse
+
+BOTH = ["sequential", "sequential.per-key"]
+
+
+def history(steps):
+    """Of sessions with `wx1` or `rx1`; 0 is what was there at first."""
+    lines = []
+    for session, step in steps:
+        action, key, value = "write" if step[0] == "w" else "read", step[1], int(step[2:]) or "null"
+        lines += [
+            f"{session} invoke {action} {key}: {value if step[0] == 'w' else ''}",
+            f"{session} ok {action} {key}: {value}",
+        ]
+    return parse("\n".join(lines))
+
+
+def litmus(text: str):
+    return history((session, step) for session, steps in enumerate(text.split(" | ")) for step in steps.split())
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        pytest.param("wx1 | rx0 rx1", "upheld upheld", id="a stale read"),
+        pytest.param("wx1 ry0 | wy1 rx0", "refuted upheld", id="store buffering"),
+        pytest.param("wx1 wy1 | ry1 rx0", "refuted upheld", id="message passing"),
+        pytest.param("wx1 | wy1 | rx1 ry0 | ry1 rx0", "refuted upheld", id="independent reads of independent writes"),
+        pytest.param("wx1 | wx2 | rx1 rx2 | rx2 rx1", "refuted refuted", id="two orders of one key"),
+        pytest.param("wx1 | wx2 | rx2 rx1", "upheld upheld", id="writes against the order of time"),
+    ],
+)
+def test_litmus(text, words) -> None:
+    assert [*map(word, decide(litmus(text), BOTH).values())] == words.split()
+
+
+def test_the_story_goes_round_the_circle() -> None:
+    assert decide(litmus("wx1 ry0 | wy1 rx0"), BOTH)["sequential"].anomaly.story[5:] == (
+        "None of these can be the first:",
+        "  #2 comes after #0 in session 0",
+        "  #0 comes after #6, which read the initial value that #0 overwrites",
+        "  #6 comes after #4 in session 1",
+        "  #4 comes after #2, which read the initial value that #4 overwrites",
+    )
+
+
+def test_replicas_that_lag_behind_one_log_keep_it_and_the_order_can_be_replayed() -> None:
+    dice, log, applied, steps = Random(1), {key: [0] for key in "xyz"}, [0] * 8, []
+    for now in range(1, 2_000):
+        session, key, writes = dice.randrange(8), dice.choice("xyz"), dice.random() < 0.4
+        log[key] += [now] * writes
+        applied[session] = now if writes else max(applied[session], now - dice.randrange(40))
+        steps.append(
+            (now + 5 * session, session, f"{'rw'[writes]}{key}{log[key][bisect(log[key], applied[session]) - 1]}")
+        )
+    lagging = history(step[1:] for step in sorted(steps))
+    witness = decide(lagging, BOTH)["sequential"].witness
+    witness.recheck(lagging)
+    with pytest.raises(NoWitness):
+        replace(witness, sequences=[sorted(witness.sequences[0])]).recheck(lagging)
+    assert "--steps" in decide(lagging, BOTH, steps_max=10)["sequential"].reason
