@@ -8,7 +8,8 @@ It recognises what the history is about, asks the checkers for that, the cheap o
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
@@ -17,20 +18,29 @@ from ..histories.errors import MalformedHistory, UsageError
 from ..histories.event import MISSING, PHASES, Missing
 from ..histories.history import History
 from ..histories.values import Value, to_json
+from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, weaker
 from ..specs.model import Model
+from . import invariants
 from .assessment import Assessment, Question
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import proven_by_itself
 from .linearizability import Linearizable
 from .linearizability.check import glance
+from .linearizability.conditions import under
 from .outside import excused, possible_starts, starting
 from .recognition import Recognised, recognise
 from .time_limit import TimeUp, time_limit
-from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on, word
+from .verdict import Checker, Refuted, Undecided, Upheld, Verdict, undecided_on, word
 
 STARTS_MAX: Final = 3
 """How many other initial values are tried for a refuted history."""
+
+IMPLIED: Final[Mapping[type, Checker]] = {
+    objects.Counter: invariants.Counter(),
+    objects.Bank: invariants.Bank(may_be_negative=True),
+}
+"""By model: what one pass can decide, and every linearizable history has."""
 
 
 def assess(history: History, question: Question | None = None, /, **asked: Any) -> Assessment:
@@ -89,6 +99,7 @@ class _Assessor:
             outside=question.outside,
             linearizable=self._linearizable,
             problem="" if self.about.is_of_cells else self.about.problem,
+            steps_max=question.steps_max,
         )
         self.found = Assessment(question=question, about=self.about, models=self.models)
 
@@ -111,6 +122,9 @@ class _Assessor:
 
     def _decide(self) -> None:
         asked = self.question
+        if asked.condition is not None:
+            self.found.own = self._linearizable(self.history)  # the lattice says nothing of what follows from it
+            return
         if asked.consistency is None and self.about.checker is not None and not self.about.problem:
             own = excused(self.about.checker.check(self.history), asked.outside)
             if self.about.model is None or isinstance(own, Refuted):
@@ -133,7 +147,7 @@ class _Assessor:
         for name, conclusion in self.models.conclusions().items():
             refuted = self.models.found[conclusion.because]
             if name in self.question.ids and isinstance(refuted, Refuted):
-                ask, is_implied = partial(self._verdict_on, name), conclusion.because != name
+                ask, is_implied = partial(self._verdict_on, name), conclusion.because != name or name == LINEARIZABLE
                 self.models.found[conclusion.because] = proven_by_itself(
                     self.recorded, refuted, ask, by_any_kind=is_implied
                 )
@@ -158,8 +172,17 @@ class _Assessor:
         if not isinstance(verdict, Undecided) or verdict.is_vacuous:
             self.models.found[LINEARIZABLE] = self._with_notes(verdict)
             return
+        if (implied := IMPLIED.get(type(self.about.model))) is not None and self._starts_as_told():
+            with suppress(MalformedHistory):  # the search will tell what is wrong with such an answer
+                passed = excused(implied.check(self.history), self.question.outside)
+                if isinstance(passed, Refuted):
+                    self.models.found[LINEARIZABLE] = self._with_notes(passed)
         cheap = weaker(LINEARIZABLE)
         self.models.ask(name for name in self.models.applicable() if name in cheap)
+
+    def _starts_as_told(self) -> bool:
+        """Whether the history alone says how objects start; a model that somebody made may have a start of its own."""
+        return isinstance(self.question.model, str | None)
 
     def _end(self, reason: str) -> None:
         """What it has not come to is undecided."""
@@ -180,13 +203,15 @@ class _Assessor:
             )
             return undecided_on(history, why, checker="linearizability")
         asked = self.question
-        return Linearizable(
+        checker = Linearizable(
             self.about.model,
             steps_max=steps_max,
+            memory_max=asked.memory_max,
             engine=asked.engine,
             outside=asked.outside,
             explains=explains and not self.is_part,
-        ).check(history)
+        )
+        return checker.check(history) if asked.condition is None else under(asked.condition, checker, history)
 
     def _with_notes(self, verdict: Verdict) -> Verdict:
         if self.is_part:
@@ -218,10 +243,10 @@ class _Assessor:
         is_searched = isinstance(verdict, Refuted) and verdict.checker == "linearizability"
         core = verdict.anomaly.history if isinstance(verdict, Refuted) and is_searched else None
         parts = [self.history] if core is None else [core, self.history]
+        steps = min(glance(self.history), self.question.steps_max or glance(self.history))
         try:
             return all(
-                word(self._search(starting(part, initial), steps_max=self.question.steps_max, explains=False))
-                == _opposite(verdict)
+                word(self._search(starting(part, initial), steps_max=steps, explains=False)) == _opposite(verdict)
                 for part in parts
             )
         except MalformedHistory:  # the object cannot start so: a queue does not hold 7, but [7]

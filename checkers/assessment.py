@@ -5,10 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Literal
 
+from ..histories.errors import UsageError, no_such
 from ..specs.consistency.lattice import family
 from ..specs.model import Model
 from ..specs.objects.registry import model_named
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
+from .linearizability.conditions import CONDITIONS
 from .reads_from.traced import Outside
 from .recognition import Recognised
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
@@ -23,6 +25,8 @@ class Question:
         consistency: ids or families of consistency models, joined by commas; None for whether it is right: linearizable,
             or what the checker for such a workload says.
         steps_max: the budget of a search; None for the checker's own.
+        memory_max: the bytes that a search for a linearization may take; None for its own limit.
+        condition: a variant of linearizability to ask for in its place: `strict`, `durable` or `local`.
         engine: of the search, `native` or `pure`; None for whichever serves.
         timeout_s: a limit in wall time; None for none.
         assumed_initial: whether the initial value was given by the one who asks, and not by the file.
@@ -33,6 +37,8 @@ class Question:
     model: Model[Any] | str | None = None
     consistency: str | None = None
     steps_max: int | None = None
+    memory_max: int | None = None
+    condition: str | None = None
     engine: Literal["native", "pure"] | None = None
     timeout_s: float | None = None
     assumed_initial: bool = False
@@ -41,6 +47,10 @@ class Question:
 
     def __post_init__(self) -> None:
         _ = self.ids
+        if self.condition is not None and self.condition not in CONDITIONS:
+            raise no_such("condition", self.condition, CONDITIONS)
+        if self.condition is not None and self.consistency is not None:
+            raise UsageError("--condition is about linearizability; ask for --consistency in a command of its own")
         if isinstance(self.model, str):
             model_named(self.model)
 

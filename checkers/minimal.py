@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from itertools import pairwise
+from typing import TypeVar
 
 from ..histories.event import Operation
 from ..histories.history import History
+
+T = TypeVar("T")
 
 
 def minimal_history(
@@ -40,6 +43,18 @@ def minimal_history(
                 break
             parts = min(len(left), 2 * parts)
     return history
+
+
+def without_chunks(rest: Sequence[T], size: int, will_do: Callable[[Sequence[T]], bool]) -> list[T]:
+    """Leave out every run of `size` operations that can be, from the front."""
+    left, at = list(rest), 0
+    while at < len(left):
+        shorter = left[:at] + left[at + size :]
+        if will_do(shorter):
+            left = shorter
+        else:
+            at += size
+    return left
 
 
 def _bounds(size: int, parts: int) -> Sequence[tuple[int, int]]:

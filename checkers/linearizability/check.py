@@ -11,19 +11,19 @@ from ... import native
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import to_json
-from ...specs import objects
 from ...specs.consistency.lattice import Contradiction
-from ...specs.model import Model, model_name, started
+from ...specs.model import Model, is_shipped, model_name, started
 from ...specs.objects.registry import guess_model, model_named
 from ..reads_from.own_order import in_own_order
 from ..reads_from.traced import Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, word
 from .direct import Settled, settled
 from .engine import Searcher, engine_for
-from .judgement import Judgement, untold
+from .judgement import Judgement, by_rule
 from .outside import Beyond, Wider
 from .prepare import Prepared, judged, prepare
 from .search import Found
+from .shortcuts import searched
 from .witness import fault_in
 
 
@@ -47,6 +47,8 @@ class Linearizable:
             history names, or else for one that is guessed from its actions (the verdict says so).
         steps_max: how many configurations may be looked at for each shard; by default ten million, or eight times the
             number of its operations where that is more.
+        memory_max: the bytes that a search may take, by its own count; by default the steps limit its configurations, and it keeps
+            4 GiB of states.
         engine: `native` or `pure`; None for whichever serves.
         outside: what the history does not hold: `nothing`; the `start` of each object; or `anything`, so that others may
             have written besides. It is upheld where that explains it, and refuted only where nothing does.
@@ -61,12 +63,14 @@ class Linearizable:
         model: Model[Any] | str | None = None,
         *,
         steps_max: int | None = None,
+        memory_max: int | None = None,
         engine: Literal["native", "pure"] | None = None,
         outside: Outside = "nothing",
         explains: bool = True,
     ) -> None:
         self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
         self.steps_max, self.engine, self.outside, self.explains = steps_max, engine, outside, explains
+        self.memory_max = memory_max
 
     def check(self, history: History, /) -> Verdict:
         """The verdict; the same for the same history, everywhere.
@@ -107,8 +111,7 @@ class Linearizable:
 
     def _must_replay(self, model: Model[Any]) -> bool:
         """Whether nobody has replayed an order yet: the native core does, by its own objects, which are the shipped models."""
-        is_shipped = type(model).__module__.startswith(objects.__name__)
-        return self.engine == "pure" or native.core is None or not is_shipped
+        return self.engine == "pure" or native.core is None or not is_shipped(model)
 
     def _refuted(self, model: Model[Any], notes: tuple[str, ...], known: Settled) -> Verdict:
         """The search refutes a part of the object that has no order, and tells why, unless that takes too long.
@@ -116,15 +119,16 @@ class Linearizable:
         Raises:
             Contradiction: there is an order.
         """
-        for part in known.excerpts():
+        whole, core = known.refuted_object, known.core(with_writers=True)
+        for part in (core,) if whole is None else (whole, core):
             verdict = self._searched(part, prepare(part, model), notes, SOON + 2 * len(part), known)
             if isinstance(verdict, Upheld) or is_vacuous(verdict):
                 raise Contradiction(
                     f"by {known.method} it is not linearizable, and there is an order of what proves it"
                 )
-            if isinstance(verdict, Refuted) and known.became_impossible(verdict.evidence["first_impossible_event"]):
+            if isinstance(verdict, Refuted) and (part is whole or known.rule is None):
                 return verdict
-        return verdict if isinstance(verdict, Refuted) else untold(part, model, notes, known)
+        return by_rule(core, model, notes, known)
 
     def _searched(
         self,
@@ -135,7 +139,7 @@ class Linearizable:
         known: Settled | None = None,
     ) -> Verdict:
         """By a search of these events; `known` is what is known about others, or about these."""
-        engine = engine_for(case, self.engine)
+        engine = engine_for(case, self.engine, self.memory_max)
         found, beyond = self._found(case, engine, steps_max)
         if not self.explains and any(each.refuted for each in found):
             return REFUTED
@@ -148,7 +152,7 @@ class Linearizable:
 
     def _found(self, case: Prepared, engine: Searcher, steps_max: int | None) -> tuple[list[Found], Beyond]:
         """What is found for each shard, and what of it rests on what the history does not hold."""
-        found = engine.search(case.shards, steps_max=steps_max)
+        found = searched(case, engine, steps_max, one_refutes=self.outside == "nothing")
         if self.outside == "nothing" or not any(each.refuted for each in found):
             return found, Beyond()
         wider = Wider(case.forms, engine, self.outside, steps_max)
@@ -159,14 +163,18 @@ class Linearizable:
     def _other_reading(self, history: History, model: Model[Any], verdict: Verdict) -> tuple[str, ...]:
         """What the verdict would be if reads of null were understood the other way, where it would be another."""
         unknown = history.header.nil_read == "unknown"
-        if not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld):
+        if not self.explains or (not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld)):
             return ()
         nil_reads = history.nil_reads
         if not nil_reads:
             return ()
-        told = History(history.columns, header=structs.replace(history.header, nil_read="absent"))
-        other = self._judge(told if unknown else history.without(nil_reads), model, ())
-        if type(other) is type(verdict):
+        told = type(history)(history.columns, header=structs.replace(history.header, nil_read="absent"))
+        steps = min(glance(history), self.steps_max or glance(history))
+        quick = Linearizable(
+            steps_max=steps, memory_max=self.memory_max, engine=self.engine, outside=self.outside, explains=False
+        )
+        other = quick._judge(told if unknown else history.without(nil_reads), model, ())
+        if type(other) is type(verdict) or (isinstance(other, Undecided) and not other.is_vacuous):
             return ()
         then = "nothing is proven" if is_vacuous(other) else f"the verdict is {word(other)}"
         if unknown:

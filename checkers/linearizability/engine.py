@@ -7,12 +7,14 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import Final
 
+from msgspec.structs import replace
+
 from ... import native
 from ...histories.errors import UsageError
 from .cells import DEEDS, Cells
 from .prepare import Forms, Prepared, Shard
 from .search import Found, Transition, search
-from .transitions import START, Transitions
+from .transitions import ENTRY_BYTES, MEMORY_MAX, START, Transitions
 
 STEPS_MAX: Final = 10_000_000
 """Configurations that may be looked at per shard where nobody says otherwise; more only for very long shards."""
@@ -25,13 +27,27 @@ class Searcher(ABC):
         transitions: the model by codes.
     """
 
-    def __init__(self, forms: Forms) -> None:
-        self._forms, self.transitions = forms, Transitions(forms)
+    def __init__(self, forms: Forms, memory_max: int | None = None) -> None:
+        self._forms, self._share = forms, None if memory_max is None else memory_max // 3
+        """A third each for configurations, for the states of a search, and for those that are kept for its story."""
+        self.transitions = self._new_transitions()
+
+    def _new_transitions(self) -> Transitions:
+        return Transitions(self._forms, MEMORY_MAX if self._share is None else self._share)
+
+    def _fitting(self, steps_max: int) -> int:
+        """As many of these configurations as there is memory for."""
+        return steps_max if self._share is None else min(steps_max, self._share // ENTRY_BYTES)
 
     def search(self, shards: Sequence[Shard], *, steps_max: int | None = None) -> list[Found]:
         """What is found for each shard, in at most `steps_max` configurations each."""
-        budgeted = [(shard, budget(shard, steps_max)) for shard in shards]
-        return self._by(Transitions(self._forms), START, budgeted, self._forms.pure)
+        return self.search_within([(shard, budget(shard, steps_max)) for shard in shards])
+
+    def search_within(self, shards: Sequence[tuple[Shard, int]]) -> list[Found]:
+        """What is found for each shard, in at most so many configurations."""
+        step = self._new_transitions()
+        found = self._by(step, START, [(shard, self._fitting(steps)) for shard, steps in shards], self._forms.pure)
+        return [_open_if_full(each, step) for each in found]
 
     def search_by(
         self,
@@ -46,7 +62,10 @@ class Searcher(ABC):
 
         `pure` tells by form what changes no state in which it is possible; by default what does not by the model.
         """
-        return self._by(step, starts, [(shard, steps_max)], self._forms.pure if pure is None else pure)[0]
+        (found,) = self._by(
+            step, starts, [(shard, self._fitting(steps_max))], self._forms.pure if pure is None else pure
+        )
+        return _open_if_full(found, self.transitions)
 
     @abstractmethod
     def _by(
@@ -67,16 +86,16 @@ class Pure(Searcher):
 class Native(Searcher):
     """The search in the native core; shipped models run there too, any other is asked once per distinct question."""
 
-    def __init__(self, core: ModuleType, forms: Forms) -> None:
-        super().__init__(forms)
+    def __init__(self, core: ModuleType, forms: Forms, memory_max: int | None = None) -> None:
+        super().__init__(forms, memory_max)
         self._core = core
-        self._cells = Cells(forms) if type(forms.model) in DEEDS else None
+        self._cells = Cells(forms) if type(forms.model) in DEEDS and memory_max is None else None  # they count no bytes
 
-    def search(self, shards: Sequence[Shard], *, steps_max: int | None = None) -> list[Found]:
-        """What is found for each shard, in at most `steps_max` configurations each."""
+    def search_within(self, shards: Sequence[tuple[Shard, int]]) -> list[Found]:
+        """What is found for each shard, in at most so many configurations."""
         if self._cells is None:
-            return super().search(shards, steps_max=steps_max)
-        columns = [(shard.form, shard.began, shard.ended, budget(shard, steps_max)) for shard in shards]
+            return super().search_within(shards)
+        columns = [(shard.form, shard.began, shard.ended, steps_max) for shard, steps_max in shards]
         forms = self._cells.forms()
         answers = self._core.search_cells(columns, self._forms.pure, forms, self._cells.cell, self._cells.texts())
         return [Found(*answer) for answer in answers]
@@ -88,12 +107,16 @@ class Native(Searcher):
         return [Found(*answer) for answer in self._core.search_model(columns, pure, starts, step)]
 
 
+def _open_if_full(found: Found, step: Transitions) -> Found:
+    return replace(found, decided=False) if step.is_full and found.refuted else found
+
+
 def budget(shard: Shard, steps_max: int | None) -> int:
     """How many configurations a search of this shard may look at."""
     return max(STEPS_MAX, 8 * len(shard)) if steps_max is None else steps_max
 
 
-def engine_for(case: Prepared, name: str | None) -> Searcher:
+def engine_for(case: Prepared, name: str | None, memory_max: int | None = None) -> Searcher:
     """The engine of that name; None: whichever serves.
 
     Raises:
@@ -103,9 +126,9 @@ def engine_for(case: Prepared, name: str | None) -> Searcher:
     if name not in {"native", "pure"}:
         raise UsageError(f"the engine is native or pure, not {name!r}")
     if name == "pure":
-        return Pure(case.forms)
+        return Pure(case.forms, memory_max)
     if native.core is None:
         raise UsageError(
             "the native core is not there, or UPHELD_ENGINE says pure; build it, or ask for the pure engine"
         )
-    return Native(native.core, case.forms)
+    return Native(native.core, case.forms, memory_max)

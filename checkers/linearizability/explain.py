@@ -12,12 +12,13 @@ import numpy.typing as npt
 from ...histories.columns import ABSENT
 from ...histories.event import Kind, Operation
 from ...histories.history import History
+from ...histories.turns import READS
 from ...histories.values import identity
 from ...specs.model import shard_of
 from ..verdict import Anomaly
 from .engine import Searcher
 from .prefix import Part
-from .prepare import Form, Prepared, answer_of, call_of
+from .prepare import Prepared, call_of, form_of
 from .reduce import Counterexample, Reducer
 from .search import Found
 from .story import story_of
@@ -55,6 +56,22 @@ class Whole(NamedTuple):
         here = None if self.on_object is None else int(np.count_nonzero(has_begun & self.on_object))
         return int(np.count_nonzero(has_begun)), here
 
+    def unseen_until(self, example: Counterexample) -> int:
+        """Where the last update of the object ended that began in time and was not searched with the example; -1 for none."""
+        searched = {part.operation.invocation for part in example.prefix.parts}
+        unseen = [part.operation for part in example.parts if example.prefix.holds(part) and not example.is_anchored]
+        ends = [each.ended or -1 for each in unseen if each.invocation not in searched and each.action not in READS]
+        if self.on_object is not None:
+            changes = ~self.history.columns.does(READS)[self.history.pairing.invocation]
+            pairing = self.history.pairing.take(
+                self.on_object & changes & (self.history.pairing.began <= example.prefix.place)
+            )
+            known = [part.operation.invocation for part in example.parts]
+            ends.append(
+                int(pairing.ended[~np.isin(self.history.columns.index[pairing.invocation], known)].max(initial=-1))
+            )
+        return max(ends, default=-1)
+
 
 def explanations(
     history: History,
@@ -73,7 +90,7 @@ def explanations(
         if first is not None and first[0] <= place:
             break
         begun = starts.get(at, START)
-        reducer = Reducer(parts_of(history, case, at), case.forms, engine, steps=found[at].steps, starts=begun)
+        reducer = Reducer(parts_of(history, case, at), case.forms, engine, found[at], begun)
         impossible = reducer.first_impossible(place)
         if first is None or impossible < first[0]:
             first = impossible, reducer
@@ -101,7 +118,7 @@ def parts_of(history: History, case: Prepared, at: int) -> list[Part]:
     for operation in history.operations:
         call = call_of(case.model, operation)
         if identity(shard_of(case.model, call)) == name:
-            parts.append(Part(operation, case.forms.code(Form(call, answer_of(history, case.model, operation)))))
+            parts.append(Part(operation, case.forms.code(form_of(history, case.model, operation))))
     return parts
 
 
@@ -123,7 +140,7 @@ def _told(
     anomaly = Anomaly(
         kind="not-linearizable",
         story=(
-            *story_of(history, case.model, example, engine.transitions),
+            *story_of(history, case.model, example, engine.transitions, whole.unseen_until(example)),
             *_remarks(example, here=here, elsewhere=left_out - here),
         ),
         operations=operations,

@@ -14,6 +14,7 @@ from ...specs.model import Model, model_name
 from ..reads_from.reading import assumed, why_nothing_is_proven
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .direct import Settled
+from .direct.settled import HANDFUL
 from .engine import Searcher, budget
 from .explain import Explanation, Whole, explanations
 from .observed import observed, told_unread
@@ -103,9 +104,11 @@ class Judgement:
         begun = int(shard.invocation[stuck])
         operation = next(each for each in self.history.operations if each.invocation == begun)
         where = f" of {to_json(shard.name)}" if len(self.case.shards) > 1 else ""
+        steps = self.found[at].steps
+        limit = "steps" if steps >= budget(shard, steps_max) else "memory"
         reason = (
-            f"the steps ran out: {budget(shard, steps_max)} configurations{where} were looked at; the history is verified "
-            f"up to event {operation.completion}, at which {operation} completes"
+            f"the {limit} ran out: {steps} configurations{where} were looked at; the history is verified "
+            f"up to event {operation.completion}, at which {operation} completes; --{limit} allows more"
         )
         return Undecided(reason, **self.common, evidence=self.counted(verified_before=operation.completion))
 
@@ -125,13 +128,14 @@ class Judgement:
         return self.history if self.known is None else self.known.history
 
 
-def untold(part: History, model: Model[Any], notes: tuple[str, ...], known: Settled) -> Refuted:
-    """The verdict where an algorithm refutes a part, and it takes too long to say what should have been answered."""
+def by_rule(part: History, model: Model[Any], notes: tuple[str, ...], known: Settled) -> Refuted:
+    """The verdict where an algorithm refutes a part, and the search cannot say what should have been answered."""
     operations = part.operations
-    opening = "These operations cannot have been answered so, in whatever order they took effect."
+    opening = f"These answers cannot all be right: {known.rule or 'no order of the operations explains them'}."
+    shown = operations if len(operations) <= HANDFUL else known.core(with_writers=False).operations
     counts = known.counts
     return Refuted(
-        Anomaly("not-linearizable", (opening, *shortened([f"  {each}" for each in operations])), operations, part),
+        Anomaly("not-linearizable", (opening, *shortened([f"  {each}" for each in shown])), operations, part),
         checker="linearizability",
         model=model_name(model),
         method=known.method,

@@ -23,6 +23,7 @@ from ..reads_from.traced import Outside
 from .engine import Searcher, budget
 from .prepare import Form, Forms, Shard
 from .search import Found
+from .shortcuts import Widened, searched_widely
 from .transitions import START
 
 UNSEEN: Final = "a value that nobody has seen"
@@ -135,7 +136,7 @@ class Wider:
             found = self._among_others(shard, starts, values)
             if not found.refuted:
                 return found
-        found = self._engine.search_by(transitions, starts, shard, steps_max=budget(shard, self._steps_max))
+        found = self._searched(shard, Widened("start", transitions, starts))
         if found.order is not None:
             self._note_start(shard, found, starts)
         return found
@@ -161,7 +162,7 @@ class Wider:
     def _among_others(self, shard: Shard, starts: Sequence[int], values: Values) -> Found:
         """What is found where somebody outside may write; first what nobody inside writes, then whatever was read."""
         step = _Among(self._engine.transitions, self._forms, values)
-        found = self._by(step, shard, starts)
+        found = self._searched(shard, Widened("anything", step, starts, step.pure()))
         if found.order is not None:
             self.beyond.foreign += step.visits(found.order, shard)
         if not found.refuted or found.stuck is None:
@@ -175,6 +176,9 @@ class Wider:
         if again.order is not None and not self.beyond.doubt:
             self.beyond.doubt = f"unless somebody outside of this history wrote {self._seen(stuck)} again, no order explains these operations"
         return again
+
+    def _searched(self, shard: Shard, widened: Widened) -> Found:
+        return searched_widely(shard, self._forms, self._engine, budget(shard, self._steps_max), widened)
 
     def _by(self, step: _Among, shard: Shard, starts: Sequence[int]) -> Found:
         steps_max = budget(shard, self._steps_max)

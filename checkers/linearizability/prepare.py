@@ -30,8 +30,8 @@ class Form(msgspec.Struct, frozen=True):
     Attributes:
         call: what was asked.
         result: the answer; MISSING while pending, which is any answer.
-        optional: whether it may as well have taken no effect, and nobody looks at its answer. No history has such an
-            operation; they stand for what is left out when a counter-example is reduced.
+        optional: whether it may as well have taken no effect, and nobody looks at its answer. So it is with one
+            that a crash cut off, and with one that may have come before the point where a search starts.
     """
 
     call: Call
@@ -110,6 +110,15 @@ class Shard:
     def __len__(self) -> int:
         return len(self.form)
 
+    def places(self, invocations: Integers) -> Integers:
+        """Where the operations stand that these events began."""
+        in_order = np.argsort(self.invocation, kind="stable")
+        return in_order[np.searchsorted(self.invocation, invocations, sorter=in_order)]
+
+    def only(self, chosen: Any) -> Shard:
+        """The chosen operations alone: a mask, or their places in ascending order."""
+        return Shard(self.name, self.form[chosen], self.began[chosen], self.ended[chosen], self.invocation[chosen])
+
     @property
     def pending(self) -> int:
         """How many of them have no known outcome."""
@@ -162,7 +171,7 @@ def _forms_of(history: History, model: Model[Any], forms: Forms) -> tuple[Intege
         columns.key[pairing.invocation],
         columns.value[pairing.invocation],
         np.where(kind == CODES[Kind.OK], columns.value[pairing.completion], ABSENT),
-        kind,
+        np.where(pairing.ended == ABSENT, ABSENT, kind),
         columns.process[pairing.invocation] if getattr(model, "by_process", False) else np.zeros_like(kind),
     )
     first, which = _distinct(told)
@@ -220,14 +229,19 @@ def _form(history: History, model: Model[Any], operation: Operation) -> Form:
             f"the model {model_name(model)} has no action {operation.action!r}, which process {operation.process} "
             f"invokes at event {operation.invocation}; it has {', '.join(sorted(model.actions))}"
         )
-    call = call_of(model, operation)
     examine = getattr(model, "examine", None)
     if examine is not None:
         try:
-            examine(call)
+            examine(call_of(model, operation))
         except MalformedHistory as problem:
             raise problem.located(**history.where(operation.invocation)) from problem
-    return Form(call, answer_of(history, model, operation))
+    return form_of(history, model, operation)
+
+
+def form_of(history: History, model: Model[Any], operation: Operation) -> Form:
+    """What an operation asked and answered."""
+    is_cut_off = operation.is_pending and operation.ended is not None
+    return Form(call_of(model, operation), answer_of(history, model, operation), is_cut_off)
 
 
 def call_of(model: Model[Any], operation: Operation) -> Call:

@@ -21,19 +21,20 @@ What remains is 1-minimal: no single operation more can be left out. The scheme 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from itertools import combinations
+from itertools import chain, combinations
 from typing import Final, TypeAlias
 
 import msgspec
 
 from ...histories.event import Kind, Operation
+from ..minimal import without_chunks
 from .engine import Searcher
 from .outlook import Asker, Outlook
 from .prefix import Part, Prefix
 from .prepare import Forms, Shard
 from .search import Found
 from .transitions import START
-from .writers import writers
+from .writers import by_value, writers
 
 STEPS_MAX: Final = 200_000
 """Configurations that may be looked at to reduce one counter-example, unless it took many to find it."""
@@ -70,6 +71,7 @@ class Counterexample(msgspec.Struct, frozen=True):
         outlook: what `last` could have answered; None where nobody knows.
         silent: how many operations were left out that nobody answered: with them more may be allowed, and not what was seen.
         minimal: whether no single one can be left out; if not, the steps ran out.
+        is_anchored: whether one of its operations tells the state, and all that may have come after it was searched.
     """
 
     parts: Sequence[Part]
@@ -81,16 +83,26 @@ class Counterexample(msgspec.Struct, frozen=True):
     outlook: Outlook | None
     silent: int
     minimal: bool
+    is_anchored: bool
 
 
 class Reducer:
-    """Reduces the history of one object that is not linearizable, which it took `steps` to find out."""
+    """Reduces the history of one object that is not linearizable, from what the search found."""
 
     def __init__(
-        self, parts: Sequence[Part], forms: Forms, engine: Searcher, *, steps: int, starts: Sequence[int] = START
+        self, parts: Sequence[Part], forms: Forms, engine: Searcher, found: Found, starts: Sequence[int] = START
     ) -> None:
-        self._parts, self._forms, self._engine, self._starts = parts, forms, engine, starts
-        self._remaining = max(STEPS_MAX, 4 * steps)
+        self._all, self._parts, self._forms, self._engine, self._starts = parts, parts, forms, engine, starts
+        self._remaining = max(STEPS_MAX, 4 * found.steps)
+        self._anchor: int | None = None
+        if found.stretch is not None:
+            shard, self._starts, self._anchor = found.stretch
+            codes = dict(zip(shard.invocation.tolist(), shard.form.tolist(), strict=True))
+            self._parts = [
+                Part(part.operation, codes.get(part.operation.invocation, part.form))
+                for part in parts
+                if part.operation.invocation in codes or part.operation.outcome is Kind.FAIL
+            ]
 
     def first_impossible(self, from_place: int, *, known: int | None = None) -> int:
         """The place of the first completion, from this one on, by which the history is not linearizable.
@@ -120,10 +132,11 @@ class Reducer:
         if event.operation.outcome is Kind.FAIL:
             prefix = Prefix(self._parts, self.first_impossible(0, known=place), self._forms, known=place)
             last = self._ended_at(prefix.place)
-        sources = writers(self._forms, last, self._parts, prefix)
-        known = {part.operation.invocation for part in (last, *sources)}
-        rest = [part for part in prefix.parts if part.operation.invocation not in known]
-        needed = [part for part in sources if prefix.holds(part)]
+        sources = writers(self._forms, last, self._all, prefix)
+        known = {self._anchor, *(part.operation.invocation for part in sources)}
+        others = [part for part in prefix.parts if part is not last]
+        rest = [part for part in others if part.operation.invocation not in known]
+        needed = [part for part in others if part.operation.invocation in known]
         asker = Asker(prefix, last, self._forms, self._engine, self._starts)
         answered = [part for part in rest if part.operation.ended is not None]
         silent = 0
@@ -135,8 +148,11 @@ class Reducer:
             if (enough := next(proven, None)) is not None:
                 silent, rest = len(rest) - len(answered), enough
         whole = self._ask(asker, [*needed, *rest])
-        if whole is not None and len(whole.answers) > ANSWERS_MAX:
+        adds_up = getattr(self._forms.model, "adds_up", False)
+        if whole is not None and len(whole.answers) > ANSWERS_MAX and not adds_up:
             whole = None
+        elif whole is None and adds_up:
+            needed, rest = [*needed, *rest], []  # without any one of them the sum would be wrong anyway
 
         def will_do(more: Sequence[Part]) -> bool:
             return self._remaining > 0 and self._proves(asker, whole, [*needed, *more])
@@ -144,12 +160,11 @@ class Reducer:
         size = WINDOW
         while size < len(rest) and not will_do(rest[-size:]):
             size *= 4
-        kept = {
-            part.operation.invocation: part for part in (*self._minimal(will_do, rest[-size:]), *sources, last, event)
-        }
+        least = self._minimal(will_do, rest[-size:])
+        kept = {part.operation.invocation: part for part in (*least, *sources, *needed, last, event)}
         in_order = sorted(kept.values(), key=lambda part: part.operation.began)
         return Counterexample(
-            self._parts,
+            self._all,
             prefix,
             event,
             last,
@@ -158,6 +173,7 @@ class Reducer:
             whole,
             silent,
             minimal=self._remaining > 0,
+            is_anchored=self._anchor is not None,
         )
 
     def _ended_at(self, place: int) -> Part:
@@ -174,7 +190,8 @@ class Reducer:
 
         Nothing where no order was found in a few steps.
         """
-        others = [part for part in example.kept if part is not example.last and example.prefix.holds(part)]
+        kept = {part.operation.invocation for part in example.kept if part is not example.last}
+        others = [part for part in example.prefix.parts if part.operation.invocation in kept]
         shard, step = example.prefix.shard(others), self._engine.transitions
         found = self._engine.search_by(step, self._starts, shard, steps_max=ORDER_STEPS)
         if found.order is None:
@@ -209,9 +226,11 @@ class Reducer:
         """So many of these operations that no single one more can be left out."""
         changing = [part for part in rest if not self._forms.pure[part.form]]
         left = changing if len(changing) < len(rest) and will_do(changing) else list(rest)
+        if len(left) > PAIRED_MAX:
+            left = _without_groups(by_value(self._forms, left), will_do)
         size = len(left)
         while size and self._remaining > 0:
-            smaller = _without_chunks(left, size, will_do)
+            smaller = without_chunks(left, size, will_do)
             size = 1 if size == 1 and len(smaller) < len(left) else size // 2
             left = smaller
         return _without_pairs(left, will_do) if len(left) <= PAIRED_MAX else left
@@ -222,16 +241,17 @@ class Reducer:
         return found
 
 
-def _without_chunks(rest: Sequence[Part], size: int, will_do: WillDo) -> list[Part]:
-    """Leave out every run of `size` operations that can be, the oldest first."""
-    left, at = list(rest), 0
-    while at < len(left):
-        shorter = left[:at] + left[at + size :]
-        if will_do(shorter):
-            left = shorter
-        else:
-            at += size
-    return left
+def _without_groups(groups: Sequence[Sequence[Part]], will_do: WillDo) -> list[Part]:
+    """Leave out whole groups of operations, many at a time and then fewer."""
+
+    def joined(some: Sequence[Sequence[Part]]) -> list[Part]:
+        return sorted(chain.from_iterable(some), key=lambda part: part.operation.began)
+
+    size = len(groups)
+    while size:
+        groups = without_chunks(groups, size, lambda some: will_do(joined(some)))
+        size //= 2
+    return joined(groups)
 
 
 def _without_pairs(rest: Sequence[Part], will_do: WillDo) -> list[Part]:

@@ -45,6 +45,17 @@ FIRST_TURN: Final = 1 << 15
 """After so many configurations it is the next one's turn, which lasts twice as long."""
 
 
+class Stretch(NamedTuple):
+    """Some operations of an object that have no order from these states, so that all of them have none.
+
+    `anchor` is the invocation of the one among them that tells the state, where that is not the initial one.
+    """
+
+    shard: Shard
+    starts: Sequence[int]
+    anchor: int | None = None
+
+
 class Found(msgspec.Struct, frozen=True):
     """What came of a search.
 
@@ -54,6 +65,7 @@ class Found(msgspec.Struct, frozen=True):
         stuck: None where there is an order; else the operation whose completion no configuration could pass.
         decided: whether everything was looked at; if not, the events before the completion of `stuck` are verified.
         ends: the codes of the states in which configurations were stuck there, sorted; none where there is an order.
+        stretch: where there is no order: a part that proves so, if one is known.
     """
 
     order: Sequence[int] | npt.NDArray[np.uint32] | None
@@ -61,6 +73,7 @@ class Found(msgspec.Struct, frozen=True):
     stuck: int | None
     decided: bool
     ends: Sequence[int] = ()
+    stretch: Stretch | None = None
 
     @property
     def refuted(self) -> bool:

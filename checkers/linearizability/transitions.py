@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sized
 from typing import Any, Final
 
 from ...histories.event import Missing
@@ -13,16 +13,25 @@ from .prepare import BARRIER, Form, Forms
 START: Final = (0,)
 """The code of the initial state, as the states that a search starts from."""
 
+MEMORY_MAX: Final = 4 << 30
+"""The bytes for states and transitions, where nobody says otherwise."""
+
+ENTRY_BYTES: Final = 250
+"""What it takes to keep a configuration, a state or a transition, with its place in a table."""
+
 
 class Transitions:
     """`transitions(state, form)` are the states in which an operation of that form can leave that state.
 
     States are numbered in the order in which they are met; the initial one is 0. States meet by `identity`, so that a
     state that holds `true` is another one than a state that holds `1`.
+
+    It counts the bytes that it keeps. Beyond `memory_max` it `is_full`, and no state follows on a new question: whoever searches
+    comes to an end, and has not decided anything by that.
     """
 
-    def __init__(self, forms: Forms) -> None:
-        self._forms = forms
+    def __init__(self, forms: Forms, memory_max: int = MEMORY_MAX) -> None:
+        self._forms, self._room = forms, memory_max
         self._model: Model[Any] = forms.model
         self._states: list[Any] = []
         self._codes: dict[Any, int] = {}
@@ -34,9 +43,17 @@ class Transitions:
         question = (state, form)
         found = self._known.get(question)
         if found is None:
+            if self.is_full:
+                return ()
+            self._room -= ENTRY_BYTES
             after = outcomes(self._model, self._states[state], self._forms[form])
             found = self._known[question] = tuple(dict.fromkeys(self.code(each) for each in after))
         return found
+
+    @property
+    def is_full(self) -> bool:
+        """Whether it has used up its memory."""
+        return self._room < 0
 
     def answers(self, state: int, call: Call) -> list[tuple[int, Value]]:
         """What the object may answer in that state, each with the state that follows; of a model with `accepts` nobody knows."""
@@ -53,7 +70,15 @@ class Transitions:
         if code is None:
             code = self._codes[key] = len(self._states)
             self._states.append(state)
+            self._room -= ENTRY_BYTES + _bytes_of(state)
         return code
+
+
+def _bytes_of(state: Any) -> int:
+    """About what the members of a state take, the same on every machine; what is within them is mostly shared."""
+    if not isinstance(state, Sized):
+        return 0
+    return len(state) * (1 if isinstance(state, str | bytes) else 8 if isinstance(state, tuple) else 100)
 
 
 def outcomes(model: Model[Any], state: Any, form: Form) -> Iterable[Any]:

@@ -126,7 +126,8 @@ def _fault(order: list[int], operations: Mapping[int, Operation], model: Model[A
         if values is not None and outside == "anything":
             written = values.before(model, _call(model, operation), _answer(model, operation))
             states.update((identity(value), value) for value in written)
-        states = _after(states, operation, model)
+        is_cut_off = operation.is_pending and operation.ended is not None
+        states = (states if is_cut_off else {}) | _after(states, operation, model)
         if not states:
             return f"{operation} is not possible where it stands"
     return None

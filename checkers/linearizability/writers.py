@@ -17,26 +17,44 @@ def writers(forms: Forms, last: Part, parts: Sequence[Part], prefix: Prefix) -> 
 
     Of several it is the latest that is in the prefix; else one that failed; else one that began later.
     """
-    by_value: dict[Hashable, list[int]] = {}
+    putting: dict[Hashable, list[int]] = {}
     for code, form in enumerate(forms):
         may_write = form.call.action in forms.model.actions and not forms.pure[code]
         for value in put_by(forms.model, form.call) if may_write else ():
-            by_value.setdefault(identity(value), []).append(code)
+            putting.setdefault(identity(value), []).append(code)
     by_form: dict[int, list[Part]] = {}
     for part in parts:
-        by_form.setdefault(part.form, []).append(part)
+        if part.operation is not last.operation:
+            by_form.setdefault(part.form, []).append(part)
+    appends = getattr(forms.model, "appends", ())
+    ends = {str(form.call.argument) for form in forms if form.call.action in appends} - {""}
+    lengths = sorted({*map(len, ends)})
     found: dict[int, Part] = {}
-    waiting, seen = [last], set[Hashable]()
+    waiting, seen = list(_shown(forms, last)), set[Hashable]()
     while waiting:
-        for shown in _shown(forms, waiting.pop()) - seen:
-            seen.add(shown)
-            wrote = [part for code in by_value.get(shown, ()) for part in by_form.get(code, ()) if part is not last]
-            if wrote:
-                writer = max(wrote, key=lambda part: _nearness(part, prefix))
-                if writer.operation.invocation not in found:
-                    found[writer.operation.invocation] = writer
-                    waiting.append(writer)
+        if (shown := waiting.pop()) in seen:
+            continue
+        seen.add(shown)
+        pieces = [shown[-size:] for size in lengths if shown[-size:] in ends] if isinstance(shown, str) else []
+        codes = [code for piece in pieces for code in putting[piece] if forms[code].call.action in appends]
+        whole = [part for code in putting.get(shown, ()) for part in by_form.get(code, ())]
+        wrote = whole or [part for code in codes for part in by_form.get(code, ())]
+        if wrote:
+            writer = max(wrote, key=lambda part: _nearness(part, prefix))
+            found[writer.operation.invocation] = writer
+            waiting += _shown(forms, writer)
+            if isinstance(shown, str) and not whole:
+                waiting.append(shown.removesuffix(str(writer.operation.argument)))
     return [found[invocation] for invocation in sorted(found)]
+
+
+def by_value(forms: Forms, parts: Sequence[Part]) -> list[list[Part]]:
+    """The operations in groups: who added an element stands with whoever took it. One that has no single value is alone."""
+    groups: dict[Hashable, list[Part]] = {}
+    for part in parts:
+        values = {*_shown(forms, part), *map(identity, put_by(forms.model, forms[part.form].call))}
+        groups.setdefault(tuple(values) if len(values) == 1 else part.operation.invocation, []).append(part)
+    return list(groups.values())
 
 
 def _shown(forms: Forms, part: Part) -> set[Hashable]:

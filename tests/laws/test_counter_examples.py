@@ -14,13 +14,16 @@ from random import Random
 from typing import Any, Final
 
 import pytest
+from msgspec.structs import replace
 
 from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import Refuted
 from upheld.histories.event import Kind, Operation
+from upheld.histories.files import read_history
 from upheld.histories.history import History
-from upheld.histories.notation import render
+from upheld.histories.notation import parse, render
 from upheld.histories.values import Map, identity
+from upheld.specs.generation import Order, generate
 from upheld.specs.model import Call
 from upheld.specs.objects import (
     AppendList,
@@ -140,18 +143,67 @@ def test_a_counter_example_is_refuted_by_itself_and_holds_who_wrote_what_was_rea
     verdicts = ((history, checker.check(history)) for history in histories(model, asked, lies))
     refuted = ((history, verdict) for history, verdict in verdicts if isinstance(verdict, Refuted))
     for history, verdict in islice(refuted, HISTORIES):
-        operations, part = verdict.anomaly.operations, verdict.anomaly.history
-        assert part is not None
-        for alone in (part, history.only(operations)):
-            if alone is part or len(alone) > len(part):
-                assert isinstance(checker.check(alone), Refuted), f"{render(history)}\n{verdict.anomaly}"
-        (last,) = (each for each in operations if each.completion == verdict.evidence["first_impossible_event"])
-        for value in map(identity, read(last)):
-            wrote = [
-                each
-                for each in history.operations
-                if each.key == last.key and each != last and value in map(identity, written(each))
-            ]
-            assert not wrote or any(each in operations for each in wrote), (
-                f"{value}: {render(history)}\n{verdict.anomaly}"
-            )
+        must_prove_itself(checker, history, verdict)
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "register",
+        "cas-register",
+        "kv",
+        "lossy-map",
+        "queue",
+        "stack",
+        "bag",
+        "priority-queue",
+        "log",
+        "unique-ids",
+        "counter",
+    ],
+)
+def test_so_is_one_of_a_long_history_in_which_somebody_got_the_answer_of_another(name: str, tmp_path) -> None:
+    checker, refuted = Linearizable(name), 0
+    for seed in range(max(6, HISTORIES // 100)):
+        dice = Random(seed)
+        order = Order(model=name, operations=300, processes=8, pending=0.03, failing=0.03, seed=seed)
+        (tmp_path / "right.jsonl").write_bytes(b"".join(generate(order)))
+        events = list(read_history(tmp_path / "right.jsonl"))
+        answers = [each for each in events if each.kind is Kind.OK and not is_write(each.action)]
+        near = dice.randrange(len(answers) - 20)
+        one, other = dice.sample(answers[near : near + 20], 2)
+        events[one.index] = replace(one, value=other.value)
+        history = History.of_events(events)
+        if isinstance(verdict := checker.check(history), Refuted):
+            must_prove_itself(checker, history, verdict)
+            assert "nobody had" not in verdict.anomaly.story[0], seed
+            is_blamed = one.index in {each.completion for each in verdict.anomaly.operations}
+            is_blamed |= one.action in {"dequeue", "pop"}  # what it really took is lost then, and may be told instead
+            so_far = history[: verdict.evidence["first_impossible_event"] + 1]
+            assert is_blamed or isinstance(checker.check(so_far), Refuted), f"{seed}: {verdict.anomaly}"
+            refuted += 1
+    assert refuted
+
+
+def test_a_refused_cas_that_is_impossible_comes_before_what_is_impossible_later() -> None:
+    lines = "1 invoke write 1; 1 ok write; 2 invoke cas [1,3]; 1 invoke cas [3,2]; 0 invoke cas [2,3]; 2 ok cas false; 1 ok cas true"
+    history, checker = parse(lines.replace("; ", "\n")), Linearizable("cas-register")
+    verdict = checker.check(history)
+    assert verdict.evidence["first_impossible_event"] == 5
+    must_prove_itself(checker, history, verdict)
+
+
+def must_prove_itself(checker: Linearizable, history: History, verdict: Refuted) -> None:
+    operations, part = verdict.anomaly.operations, verdict.anomaly.history
+    assert part is not None
+    for alone in (part, history.only(operations)):
+        if alone is part or len(alone) > len(part):
+            assert isinstance(checker.check(alone), Refuted), f"{render(history)}\n{verdict.anomaly}"
+    (last,) = (each for each in operations if each.completion == verdict.evidence["first_impossible_event"])
+    for value in map(identity, read(last)):
+        wrote = [
+            each
+            for each in history.operations
+            if each.key == last.key and each != last and value in map(identity, written(each))
+        ]
+        assert not wrote or any(each in operations for each in wrote), f"{value}: {render(history)}\n{verdict.anomaly}"

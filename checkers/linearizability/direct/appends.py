@@ -8,6 +8,7 @@ from . import chains, namesakes
 from .operations import Core, Deed, Operations, Order, Told
 
 METHOD: Final = "the elements that were seen"
+RULE: Final = "a read shows all that was appended before it, once, and in one order for everybody"
 ADDS_UP: Final = True
 DEEDS: Final = {
     "append": Deed(chains.APPEND, Told.VALUE),

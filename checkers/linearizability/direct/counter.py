@@ -14,6 +14,9 @@ from .operations import Core, Deed, Operations, Order, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the number of additions"
+RULE: Final = (
+    "a read counts all additions that ended before it, none that began after it, and no fewer than an earlier read"
+)
 ADDS_UP: Final = True
 ADD, LOOK = range(2)
 DEEDS: Final = {"add": Deed(ADD, Told.ONE), "look": Deed(LOOK, answer=Told.NUMBER)}

@@ -14,6 +14,7 @@ from .operations import Core, Deed, Operations, Order, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the elements that were seen"
+RULE: Final = "a read shows all that was added or read before it, and of two reads one shows all that the other does"
 ADDS_UP: Final = True
 ADD, LOOK = range(2)
 DEEDS: Final = {"add": Deed(ADD, Told.VALUE), "look": Deed(LOOK, answer=Told.LIST)}

@@ -15,6 +15,7 @@ from .operations import NULL, Core, Deed, Operations, Order, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the offsets that were answered"
+RULE: Final = "offsets count the appends in the order in which they took effect, and a read finds what is there by then"
 APPEND, READ = range(2)
 DEEDS: Final = {
     "append": Deed(APPEND, Told.ELEMENT, Told.NUMBER),

@@ -17,6 +17,7 @@ from .operations import NEVER, Core, Deed, Operations, Order, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "who changed something, and when"
+RULE: Final = "no more are let in at a time than there is room for, and nobody is refused while there is room"
 ADDS_UP: Final = True
 TAKE, GIVE, LOOK = range(3)
 DEEDS: Final = {

@@ -18,6 +18,7 @@ from ....specs.consistency.lattice import Contradiction
 from ....specs.model import Model, acts_as
 from . import pure
 from .algorithms import ALGORITHMS
+from .origins import with_elements, with_origins
 from .telling import Columns, columns_of
 from .values import Unfit
 
@@ -27,8 +28,8 @@ Chosen = npt.NDArray[np.bool_]
 FEW: Final = 200
 """So many operations are looked at together, to tell what should have been answered."""
 
-RECENT: Final = 20
-"""So many operations before the first impossible event help to tell that."""
+HANDFUL: Final = 12
+"""So many, where none of them can be left out of that."""
 
 
 class Refutation(NamedTuple):
@@ -51,6 +52,7 @@ class Settled:
     Attributes:
         history: the history.
         method: how it was decided, in words.
+        rule: what a core breaks, where it is no history by itself.
         orders: operations by object, in the order in which they took effect; None where the search has to find it.
         refuted: of the objects that have none, that with the first impossible event.
     """
@@ -60,6 +62,8 @@ class Settled:
     ) -> None:
         self.history, self._columns = history, columns
         self.method: str = algorithm.METHOD
+        self.rule: str | None = getattr(algorithm, "RULE", None)
+        self._deeds = algorithm.DEEDS
         self._adds_up = getattr(algorithm, "ADDS_UP", False)
         self.orders = [None if event is not None else order for order, event in answers]
         refuted = [
@@ -127,44 +131,33 @@ class Settled:
         found: Chosen = self._columns.object == self.refuted.object
         return found
 
-    def excerpts(self) -> Iterator[History]:
-        """Parts of the history that have no order, either; the last one is what the algorithm proved it with."""
-        assert self.refuted is not None
-        mine = self.of_refuted
-        core = np.zeros_like(mine)
-        core[np.asarray(self.refuted.core, dtype=np.int64)] = True
-        if self._adds_up:
-            yield self._only(mine)
-        for part in () if self._adds_up else (mine, self._with_recent(core)):
-            if np.count_nonzero(part) <= FEW:
-                yield self._only(part)
-        yield self._only(core)
+    @property
+    def refuted_object(self) -> History | None:
+        """All of the object that is refuted, where a story is best told from that."""
+        few = FEW if self.rule is None else HANDFUL
+        return self._only(self.of_refuted) if self._adds_up or np.count_nonzero(self.of_refuted) <= few else None
 
-    def _with_recent(self, core: Chosen) -> Chosen:
-        """These operations and the last ones before the first impossible event, with all that have to do with their values."""
+    def core(self, *, with_writers: bool) -> History:
+        """What the algorithm proved it with."""
         assert self.refuted is not None
-        told, mine = self._columns, np.flatnonzero(self.of_refuted)
-        recent = mine[told.began[mine] <= told.ended[self.refuted.event]][-RECENT:]
-        some = np.union1d(recent, np.flatnonzero(core))
-        columns = (told.first, told.second, told.answer)
-        values = np.unique(np.concatenate([column[some] for column in columns]))
-        values = values[(values > 0) & (values < told.values)]
-        found = np.zeros_like(core)
-        found[some] = True
-        found[mine] |= np.any([np.isin(column[mine], values) for column in columns], axis=0)
-        return found
+        mine, chosen = np.flatnonzero(self.of_refuted), np.zeros_like(self.of_refuted)
+        core = [*map(int, self.refuted.core), self.refuted.event]
+        if "write" in self._deeds:  # a reader looks for the last one, whichever proves it
+            told, since = self._columns, self._columns.began[self.refuted.event]
+            is_write = (told.deed == self._deeds["write"].number) & ~told.failed
+            core += np.flatnonzero(self.of_refuted & is_write & (told.ended >= 0) & (told.ended < since))[-1:].tolist()
+        if with_writers:
+            core = with_origins(self._columns, self._deeds.values(), mine, core)
+        if self._deeds.keys() == {"add", "take", "look"}:
+            core = with_elements(self._columns, mine, core)
+        chosen[core] = True
+        return self._only(chosen)
 
     @property
     def event(self) -> int:
         """The index of the first impossible event."""
         assert self.refuted is not None
         return int(self.history.columns.index[self.history.pairing.completion[self.refuted.event]])
-
-    def became_impossible(self, event: int) -> bool:
-        """Whether the object did so with this event: the first impossible one, or the later failure of a write that was seen."""
-        completion = self.history.pairing.completion
-        failures = self.history.columns.index[completion[self._columns.failed & (completion != ABSENT)]]
-        return event == self.event or (event > self.event and bool(np.any(failures == event)))
 
     def _only(self, chosen: Chosen) -> History:
         """The events of these operations."""

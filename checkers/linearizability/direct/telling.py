@@ -61,6 +61,8 @@ class _Telling:
         begins, ends = self.pairing.invocation, self.pairing.completion
         self.kind = np.where(ends == ABSENT, CODES[Kind.INFO], self.events.kind[ends])
         self.is_ok = self.kind == CODES[Kind.OK]
+        if np.any((self.kind == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
+            raise Unfit  # a crash cut it off
         self.action = self.events.action[begins]
         self.argument = self.events.value[begins].astype(np.int64)
         self.result = np.where(self.is_ok, self.events.value[ends], ABSENT).astype(np.int64)

@@ -11,6 +11,7 @@ from . import appends, chains
 from .operations import Deed, Told
 
 METHOD: Final = appends.METHOD
+RULE: Final = "a get shows the last put and all that was appended since, in one order for everybody"
 ADDS_UP: Final = True
 DEEDS: Final = {
     "put": Deed(chains.PUT, Told.PART),

@@ -12,6 +12,7 @@ from .operations import Core, Deed, Operations, Order, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the numbers that were given out"
+RULE: Final = "each number is given out once, in turn, and a read tells how many were"
 TAKE, LOOK = range(2)
 DEEDS: Final = {"take": Deed(TAKE, Told.EMPTY, Told.NUMBER), "look": Deed(LOOK, answer=Told.NUMBER)}
 

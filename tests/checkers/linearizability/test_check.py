@@ -46,7 +46,7 @@ def test_a_stale_read_is_told_as_a_person_would_tell_it(engine: Engine) -> None:
     history = parse("0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null")
     assert story(Linearizable(Register(), engine=engine).check(history)) == (
         "After write(7) returned, read() must return 7; it returned null.\n"
-        "  process 0: write(7) -> null\n"
+        "  process 0: write(7) -> ok\n"
         "  process 1: read() -> null"
     )
 
@@ -178,8 +178,8 @@ def test_a_lock_that_two_hold_is_told_with_who_holds_it(engine: Engine) -> None:
     )
     assert story(Linearizable(Mutex(), engine=engine).check(history)) == (
         "After acquire() by process 1 returned, acquire() by process 2 is not possible; it returned.\n"
-        "  process 1: acquire() -> null\n"
-        "  process 2: acquire() -> null\n"
+        "  process 1: acquire() -> ok\n"
+        "  process 2: acquire() -> ok\n"
         "Left out: 2 operations that make no difference"
     )
 

@@ -179,8 +179,8 @@ def test_in_a_long_history_the_operations_that_matter_are_found_wherever_they_ar
     story = str(verdict.anomaly).splitlines()
     assert story == [
         "After write(499) returned, read() must return 499; it returned 1000.",
-        "  process 0: write(1000) -> null",
-        "  process 9: write(499) -> null",
+        "  process 0: write(1000) -> ok",
+        "  process 9: write(499) -> ok",
         "  process 1: read() -> 1000",
         "Left out: 999 operations that make no difference",
     ]
@@ -236,7 +236,8 @@ class Mine(KeyValue):
 
 appends = "".join(f"{name} invoke append x: {letter}\\n" for name, letter in enumerate("abcdefghijklmnop"))
 cas = "98 invoke cas x: [1,2]\\n"  # beside appends nothing but a search decides it
-history = parse(appends + cas + "99 invoke get x:\\n99 ok get nobody")
+again = "97 invoke append x: a\\n"  # and nobody can tell who appended what is read
+history = parse(appends + cas + again + "99 invoke get x:\\n99 ok get aaa")
 print("ready", flush=True)
 model = KeyValue() if sys.argv[1] == "shipped" else Mine()
 Linearizable(model, engine="native", steps_max=10**12).check(history)

@@ -1,0 +1,5 @@
+"""Shorter ways for a search that takes long: narrower intervals, and a start near the point where it is stuck."""
+
+from .attempts import Widened, searched, searched_widely
+
+__all__ = ("Widened", "searched", "searched_widely")
