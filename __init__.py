@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from .checkers.assess import Consistent, check_linearizability
+    from .checkers.following import Follower
     from .checkers.invariants.final_sums import FinalSums
     from .checkers.linearizability import Linearizable
     from .checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, on_history, on_trace
@@ -58,6 +59,7 @@ __all__ = [
     "Examination",
     "Experiment",
     "FinalSums",
+    "Follower",
     "GetsAndPuts",
     "Header",
     "History",
@@ -108,6 +110,7 @@ __all__ = [
 ]
 
 _HOMES = {
+    "checkers.following": ("Follower",),
     "checkers.assess": ("Consistent", "check_linearizability"),
     "checkers.invariants.final_sums": ("FinalSums",),
     "checkers.linearizability": ("Linearizable",),

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ..histories.errors import UpheldError
+from ..histories.errors import UpheldError, UsageError
 from .face import Face
 from .options import (
     ConsistencyOption,
@@ -17,6 +17,7 @@ from .options import (
     ModelOption,
     known_model,
     seconds,
+    size,
 )
 from .reading import Reading, files
 from .status import Status, gravest, status_of
@@ -35,10 +36,17 @@ def check(
     *,
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
+    condition: Annotated[
+        str | None, typer.Option(metavar="strict|durable|local", help="A variant of linearizability.")
+    ] = None,
     reading: Reading,
     steps: Annotated[int | None, typer.Option(min=1, metavar="N", help="Steps of a search, at most.")] = None,
+    memory: Annotated[str | None, typer.Option(metavar="4G", help="Memory of a search, at most.")] = None,
     timeout: Annotated[str | None, typer.Option(metavar="S", help="Wall time for each history, at most.")] = None,
     excerpt: ExcerptOption = False,
+    follow: Annotated[
+        bool, typer.Option("--follow", help="Read on as the file grows, until it is refuted or --timeout is over.")
+    ] = False,
 ) -> Status:
     """Judge recorded histories.
 
@@ -50,13 +58,18 @@ def check(
     question = Question(
         model=known_model(model),
         consistency=consistency,
+        condition=condition,
         steps_max=steps,
+        memory_max=None if memory is None else size(memory, "--memory"),
         timeout_s=seconds(timeout, "--timeout"),
         assumed_initial=reading.assumes_initial,
         outside="anything" if excerpt else reading.outside,
         frontier=consistency is not None or model is None,
     )
     session = _Session(face, reading, question)
+    if follow:
+        session.follow(histories)
+        return session.end()
     with face.progress("checking") as line:
         for path in session.paths(histories):
             line.told = f"checking {path} ({session.done + 1})"
@@ -111,6 +124,19 @@ class _Session:
         self.interrupted = answer.interrupted
         self.judged.append({"path": path, **told})
         self.face.show(lambda: _brief(path, told) if self.many else _story(path, told))
+
+    def follow(self, paths: Sequence[str]) -> None:
+        """Judge one history while it is written."""
+        from ..checkers.verdict import describe
+        from .following import followed
+
+        if len(paths) != 1:
+            raise UsageError("--follow reads one file; start a command for each")
+        with self.face.progress(f"following {paths[0]}") as line:
+            verdict, self.interrupted = followed(paths[0], self.reading.options(), self.question, line)
+        told = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
+        self.judged.append({"path": paths[0], **told})
+        self.face.show(lambda: _story(paths[0], told))
 
     def _jepsen(self, path: str) -> dict[str, Any] | None:
         """What Jepsen's own checker said, where its results lie beside the history."""

@@ -1,0 +1,73 @@
+"""`upheld check --follow`: reads a file or a pipe as it grows."""
+
+from __future__ import annotations
+
+import os
+import select
+import stat
+import sys
+from collections.abc import Iterator
+from contextlib import nullcontext
+from math import inf
+from pathlib import Path
+from time import monotonic, sleep
+from typing import Final
+
+from ..checkers.assessment import Question
+from ..checkers.following import Follower
+from ..checkers.verdict import Verdict
+from ..histories.errors import UsageError
+from ..histories.reading import ReadingOptions
+from ..histories.sources import STANDARD_INPUT
+from .progress import ProgressLine
+
+PIECE_BYTES: Final = 1 << 16
+PAUSE_S: Final = 0.2
+"""So long it waits for more, and so long at least between two looks at what has come."""
+
+
+def followed(path: str, reading: ReadingOptions, question: Question, line: ProgressLine) -> tuple[Verdict, bool]:
+    """The verdict at the first violation, the end of a pipe or that of the time; and whether somebody interrupted before.
+
+    Raises:
+        UsageError: the file became shorter.
+        MalformedHistory: it is no history.
+    """
+    until = monotonic() + (inf if question.timeout_s is None else question.timeout_s)
+    with (
+        nullcontext(sys.stdin.buffer) if path == "-" else Path(path).open("rb") as file,
+        Follower(question=question, reading=reading, name=STANDARD_INPUT if path == "-" else path) as follower,
+    ):
+        due = monotonic() + PAUSE_S
+        try:
+            for lines in _lines(file.fileno(), path, reading, until):
+                if not follower.add_lines(lines) and (began := monotonic()) > due:
+                    line.told = f"following {path}: {follower.verdict().operations:,} operations"
+                    due = monotonic() + max(PAUSE_S, 4 * (monotonic() - began))
+                if follower.is_refuted:
+                    break
+        except KeyboardInterrupt:
+            return follower.last, True
+        return follower.verdict(), False
+
+
+def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Iterator[bytes]:
+    """Whole lines as they are written, and nothing after each pause; what the file holds when the time is over is still read."""
+    is_file = stat.S_ISREG(os.fstat(file).st_mode)
+    rest, taken, size = b"", 0, os.fstat(file).st_size
+    while (is_in_time := monotonic() < until) or (is_file and taken < size):
+        size = os.fstat(file).st_size if is_in_time else size
+        if is_file and os.fstat(file).st_size < taken:
+            raise UsageError(f"{path} became shorter while it was followed; start again")
+        is_ready = is_file or bool(select.select([file], [], [], PAUSE_S)[0])
+        more = os.read(file, PIECE_BYTES) if is_ready else b""
+        if is_ready and not more:
+            if not is_file or path == "-":
+                yield rest
+                return
+            sleep(PAUSE_S)
+        taken += len(more)
+        lines, end, rest = (rest + more).rpartition(b"\n")
+        if len(rest) > reading.limits.line_bytes_max:
+            raise reading.limits.exceeded("line_bytes_max", "the line has more bytes").located(path=path)
+        yield lines + end

@@ -1,0 +1,75 @@
+"""A history that is followed gets the verdict that it gets as a whole, in memory that does not grow."""
+
+from __future__ import annotations
+
+import os
+from random import Random
+
+import pytest
+from msgspec.structs import replace
+
+from upheld import Follower, check_linearizability, read_history, write_history
+from upheld.checkers.verdict import word
+from upheld.histories.errors import MalformedHistory
+from upheld.histories.event import Kind
+from upheld.histories.history import History
+from upheld.specs.generation import Order, generate
+
+HISTORIES = 60 if os.environ.get("UPHELD_LAWS") == "long" else 3
+
+
+def lines_of(**order) -> list[bytes]:
+    return b"".join(generate(Order(**order))).splitlines(keepends=True)
+
+
+@pytest.mark.parametrize("model", ["cas-register", "kv", "counter", "queue", "stack", "priority-queue", "semaphore"])
+def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer_of_another(model, tmp_path) -> None:
+    for seed in range(HISTORIES):
+        lines = lines_of(model=model, operations=200, processes=4, pending=0.02, failing=0.02, seed=seed)
+        (tmp_path / "right").write_bytes(b"".join(lines))
+        events = list(read_history(tmp_path / "right"))
+        answers = [
+            each
+            for each in events
+            if each.kind is Kind.OK and each.action in {"read", "get", "dequeue", "pop", "acquire"}
+        ]
+        near = Random(seed).randrange(len(answers) // 2, len(answers) - 2)
+        events[answers[near].index] = replace(answers[near], value=answers[near + seed % 5 - 2].value)
+        with Follower(model, window=40) as follower:
+            any(map(follower.add, events))
+            assert word(follower.verdict()) == word(check_linearizability(History.of_events(events), model)), seed
+
+
+@pytest.mark.parametrize(("model", "format_"), [("kv", "jsonl"), ("queue", "jsonl"), ("cas-register", "edn")])
+def test_it_keeps_few_operations_however_many_have_passed(model, format_, tmp_path) -> None:
+    (tmp_path / "made").write_bytes(b"".join(lines_of(model=model, operations=3_000, keys=2)))
+    write_history(read_history(tmp_path / "made"), tmp_path / "long", format=format_)
+    with Follower(window=400) as follower:
+        assert not any(map(follower.add_lines, (tmp_path / "long").read_bytes().splitlines(keepends=True)))
+        verdict = follower.verdict()
+        assert (word(verdict), verdict.operations, verdict.method) == ("upheld", 3_000, "following it")
+        assert follower.kept < 200
+
+
+def test_it_stops_within_a_window_of_the_violation_and_tells_who_wrote_what_was_read() -> None:
+    lines = lines_of(model="register", operations=2_000, anomaly="stale-read")
+    with Follower(window=100) as follower:
+        stopped = next(number for number, line in enumerate(lines) if follower.add_lines(line))
+        verdict = follower.verdict()
+    assert 0 <= stopped - verdict.evidence["first_impossible_event"] <= 100
+    assert verdict.anomaly.story[0] == "After write(-2) returned, read() must return -2; it returned -1."
+
+
+def test_writes_alone_prove_nothing() -> None:
+    with Follower("register", window=20) as follower:
+        for value in range(100):
+            follower.add_lines(f"0 invoke write {value}\n0 ok write\n".encode())
+        assert follower.verdict().is_vacuous
+        assert follower.kept < 40
+
+
+def test_a_broken_line_is_named_by_its_number_in_the_whole() -> None:
+    with Follower(window=50, name="run.jsonl") as follower:
+        any(map(follower.add_lines, [*lines_of(model="register", operations=100), b"{oops}\n"]))
+        with pytest.raises(MalformedHistory, match=r"run\.jsonl, line 202"):
+            follower.verdict()
