@@ -12,7 +12,7 @@ from typing import Any, Final
 from ...checkers.assess import assess
 from ...checkers.verdict import Undecided, Verdict
 from ...histories.errors import UsageError
-from ...histories.event import MISSING, Event, Kind
+from ...histories.event import MISSING, PHASES, Event, Kind
 from ...histories.files import read_history
 from ...histories.history import Header, History
 from ...histories.recorder import Recorder, record
@@ -121,7 +121,7 @@ def weighed(verdict: Verdict, history: History, answers: Collection[str], *, rea
         answers: what came back of each operation that succeeded, whatever the history makes of it.
         reads: whether some operations ask for more than an acknowledgement.
     """
-    ended = [event for event in history if event.kind is not Kind.INVOKE]
+    ended = [event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}]
     successes = _Successes(history[0].time or 0, ended)
     reason = _why_nothing(answers, ended, reads=reads)
     if reason:

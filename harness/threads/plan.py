@@ -114,14 +114,14 @@ def draw(subject: Subject, dice: Dice, *, threads: int, operations: int) -> tupl
     values = count(1)
     keys = KEYS[: 1 + dice.below(2)] if KEYED & subject.model.actions else (None,)
     drawn = [
-        _of_action(subject, dice.choice(subject.actions), thread, dice.choice(keys), next(values))
+        of_action(subject, dice.choice(subject.actions), thread, dice.choice(keys), next(values))
         for thread in range(threads)
         for _ in range(1 + dice.below(operations))
     ]
-    return (*drawn, *_last(subject, keys, len(drawn)))
+    return (*drawn, *final_reads(subject, keys, len(drawn)))
 
 
-def _of_action(subject: Subject, action: str, thread: int, key: str | None, number: int) -> Asked:
+def of_action(subject: Subject, action: str, thread: int, key: str | None, number: int) -> Asked:
     """An operation with a value that no other has; a cas expects the value before it."""
     argument: Any = None
     if action == "cas":
@@ -138,7 +138,7 @@ def _value(subject: Subject, number: int) -> Any:
     return number or None
 
 
-def _last(subject: Subject, keys: tuple[str | None, ...], taken_max: int) -> Iterator[Asked]:
+def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) -> Iterator[Asked]:
     """What tells the end: each action that answers, once if it changes nothing, else until nothing can be left."""
     for key in keys:
         for action in subject.actions:
@@ -153,5 +153,5 @@ def rehearsals(subject: Subject) -> Iterator[tuple[Asked, ...]]:
     answers = [action for action in subject.actions if action not in adds]
     keys = (KEYS[0],) if KEYED & subject.model.actions else (None,)
     for asked in ([*adds, *answers] * 2, adds * BURST):
-        program = [_of_action(subject, action, 0, keys[0], at) for at, action in enumerate(asked, 1)]
-        yield (*program, *_last(subject, keys, len(program)))
+        program = [of_action(subject, action, 0, keys[0], at) for at, action in enumerate(asked, 1)]
+        yield (*program, *final_reads(subject, keys, len(program)))

@@ -40,7 +40,7 @@ def prepared(
     given = fetch(factory) if isinstance(factory, str) else factory
     performs = fetch(invoke) if isinstance(invoke, str) else invoke
     make = given if callable(given) else lambda: given
-    held = _model(model)
+    held = model_of(model)
     blank = StressPlan(
         factory=source_of(factory),
         model=source_of(model) if isinstance(model, str) else model_name(held),
@@ -84,7 +84,8 @@ def _made(make: Callable[[], Any], points: Points) -> Any:
     return things[0]
 
 
-def _model(model: Model[Any] | str) -> Model[Any]:
+def model_of(model: Model[Any] | str) -> Model[Any]:
+    """The model itself, the shipped one of that name, or that of `file.py:Model`."""
     if not isinstance(model, str):
         return model
     if model in MODELS or ":" not in model:

@@ -1,0 +1,119 @@
+"""Honest clients: each operation is tried once, and one that is not answered in time may or may not have been done."""
+
+from __future__ import annotations
+
+import inspect
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future, wait
+from functools import partial
+from queue import SimpleQueue
+from typing import Any
+
+from ...histories.errors import UsageError
+from ...histories.event import MISSING
+from ...histories.recorder import Recorder
+from ...specs.model import Call, Model, acknowledgements
+from ..plan import PlannedOperation
+from ..threads.client import answer
+from .node import Server
+
+
+class CallThread:
+    """A thread for functions that may never return. Unlike those of an executor, it does not keep Python from exiting."""
+
+    def __init__(self) -> None:
+        self._calls: SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None] = SimpleQueue()
+        threading.Thread(target=self._work, name="upheld client", daemon=True).start()
+
+    def submit(self, function: Callable[[], Any]) -> Future[Any]:
+        """Call it, after those before."""
+        future: Future[Any] = Future()
+        self._calls.put((function, future))
+        return future
+
+    def close(self) -> None:
+        """It ends when they have returned."""
+        self._calls.put(None)
+
+    def _work(self) -> None:
+        while call := self._calls.get():
+            function, future = call
+            try:
+                future.set_result(function())
+            except BaseException as error:  # noqa: BLE001  # raised where somebody asks for the result
+                future.set_exception(error)
+
+
+def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:
+    """One call, in such a thread."""
+    thread = CallThread()
+    future = thread.submit(partial(function, *arguments))
+    thread.close()
+    return future
+
+
+def takes_server(ask: Callable[..., Any]) -> bool:
+    """Whether it is `ask(call, server)`, and not `ask(call)`.
+
+    Raises:
+        UsageError: it is neither.
+    """
+    if inspect.iscoroutinefunction(ask):
+        raise UsageError("the client is async; give a plain function, which may call asyncio.run")
+    for many in (2, 1):
+        try:
+            inspect.signature(ask).bind(*range(many))
+        except (TypeError, ValueError):
+            continue
+        return many == 2
+    raise UsageError("the client must be a function ask(call, server) that performs one operation")
+
+
+class LiveClient:
+    """One client; `answers` has what came back to it."""
+
+    def __init__(self, ask: Callable[..., Any], model: Model[Any], recorder: Recorder, timeout_s: float) -> None:
+        self.answers: list[str] = []
+        self._ask, self._model, self._recorder, self._timeout_s = ask, model, recorder, timeout_s
+        self._takes_server, self._thread = takes_server(ask), CallThread()
+
+    def close(self) -> None:
+        """Let its thread end."""
+        self._thread.close()
+
+    def perform(self, planned: PlannedOperation, server: Server) -> bool:
+        """Try it once and record it; answers whether it succeeded.
+
+        Raises:
+            UsageError: its result is no JSON value, or it cannot be recorded.
+        """
+        try:
+            with self._recorder.operation(
+                process=planned.client,
+                action=planned.action,
+                key=planned.key,
+                argument=MISSING if planned.argument is None else planned.argument,
+                node=server.name if self._takes_server else None,
+            ) as operation:
+                try:
+                    result = self._call(Call(planned.action, planned.key, planned.argument, operation.process), server)
+                except TimeoutError:
+                    operation.indeterminate = True  # whatever was declared definite
+                    raise
+                if acknowledgements(self._model).get(planned.action, MISSING) is not None:
+                    operation.result = result
+        except UsageError as error:
+            raise UsageError(f"the client's {planned.action}: {error}") from error
+        except Exception:  # noqa: BLE001  # whatever went wrong has been recorded
+            return False
+        self.answers.append(answer(result))
+        return True
+
+    def _call(self, call: Call, server: Server) -> Any:
+        future = self._thread.submit(partial(self._ask, call, *([server] if self._takes_server else [])))
+        if wait([future], self._timeout_s).done:
+            return future.result()
+        self._thread.close()
+        self._thread = CallThread()
+        raise TimeoutError(f"no answer within {self._timeout_s:g} s")

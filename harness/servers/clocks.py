@@ -1,0 +1,65 @@
+"""The wall clock of a server, set by libfaketime: it reads the offset from a file whenever the server asks for the time."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import select
+import sysconfig
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+
+from ...impl.node import SECOND
+from ..campaigns.store import write_atomically
+
+IN_ACCESS: Final = 1
+
+TIDY_UP: Final = ("rm", "-f", "/dev/shm/faketime_shm_{pid}", "/dev/shm/sem.faketime_sem_{pid}")  # noqa: S108
+"""What the library leaves when it is killed would stop the next process of that number."""
+
+
+def libfaketime() -> str:
+    """The library; "" where it is not installed. UPHELD_LIBFAKETIME may say where it is."""
+    folders = (f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}", "/usr/lib64", "/usr/lib", "/usr/local/lib")
+    named = os.environ.get("UPHELD_LIBFAKETIME")
+    places = [Path(named)] if named else [Path(folder, "faketime/libfaketimeMT.so.1") for folder in folders]
+    return next((str(place.absolute()) for place in places if place.is_file()), "")
+
+
+class FakeClock:
+    """The clock of one node, in a new folder; `environment` is what a server needs to go by it."""
+
+    def __init__(self, folder: Path) -> None:
+        folder.mkdir()
+        self._file, self._offset_ns = folder / "offset", 0
+        self.environment = {
+            "LD_PRELOAD": f"{libfaketime()} {os.environ.get('LD_PRELOAD', '')}".strip(),
+            "FAKETIME_TIMESTAMP_FILE": str(self._file),
+            "FAKETIME_NO_CACHE": "1",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
+            "NO_FAKE_STAT": "1",
+        }
+        self.jump(0)
+
+    def jump(self, amount_ns: int) -> None:
+        """Forward, or back."""
+        self._offset_ns += amount_ns
+        write_atomically(self._file, f"{self._offset_ns / SECOND:+.6f}\n".encode())
+
+    def watch(self) -> Callable[[], bool]:
+        """What it answers tells, once, whether the clock has been read since; a program in Go never reads it."""
+        libc = ctypes.CDLL(None, use_errno=True)
+        events = libc.inotify_init1(os.O_CLOEXEC)
+        if events < 0 or libc.inotify_add_watch(events, bytes(self._file.parent), IN_ACCESS) < 0:
+            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), str(self._file))
+
+        def was_read() -> bool:
+            waiting = select.poll()
+            waiting.register(events, select.POLLIN)
+            found = bool(waiting.poll(0))
+            os.close(events)
+            return found
+
+        return was_read

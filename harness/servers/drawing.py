@@ -1,0 +1,147 @@
+"""The operations and faults of a run on servers, drawn from a seed.
+
+A storm of the simulator is one of thousands, and keeps a few kinds. Here there is one run, so every fault that was asked for
+comes, one after the other, with time to recover between them.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from ...histories.errors import MalformedHistory, UsageError, no_such
+from ...histories.open_operation import told
+from ...impl.node import MS, SECOND, Dice
+from ...specs.model import Call, acknowledgements, is_pure, model_name
+from ..faults import FAULTS, PROFILES
+from ..faults.partitions import SHAPES
+from ..plan import LEADER, Fault, Plan, PlannedOperation
+from ..randomness import Luck, stream
+from ..threads.plan import KEYED, final_reads, of_action
+from ..threads.subject import Subject
+from .faults import ACTIONS
+
+NAMED: Final[Mapping[str, Fault]] = {
+    **{kind: Fault(fault=kind) for kind in (*ACTIONS, *FAULTS)},
+    "kill": Fault(fault="crash"),
+    "stop-all": Fault(fault="crash"),
+    "one-way": Fault(fault="partition", one_way=True),
+    "hold": Fault(fault="partition", mode="hold"),
+    "slow": Fault(fault="partition", mode="slow"),
+}
+"""What can be asked for, each with what its name says of the fault."""
+
+KEYS_AT_ONCE: Final = 3
+OPERATIONS_OF_A_KEY: Final = 30
+"""Then it is left alone until the final reads, so that no later write hides a lost one."""
+
+OF_AN_ELEMENT: Final = frozenset({"contains", "count", "remove"})
+"""Actions that are about a value that was added before."""
+
+
+def fault_names(faults: str) -> dict[str, bool]:
+    """The names of a list such as "pause,kill", each with whether it stands there itself, or came with a profile.
+
+    Raises:
+        UsageError: there is no such fault or profile.
+    """
+    words = [word.strip() for word in faults.split(",") if word.strip()]
+    for word in words:
+        if word not in {*NAMED, *PROFILES}:
+            raise no_such("fault", word, (name for name, fault in NAMED.items() if fault.fault in ACTIONS))
+    return {name: name in words for word in words for name in PROFILES.get(word, (word,))}
+
+
+def draw_faults(plan: Plan, names: Sequence[str], interval_ns: int, *, has_leader: bool) -> Iterator[Fault]:
+    """One in each interval until the plan heals, for more than half of it; intervals shrink until each name has one."""
+    dice = Luck(stream(plan.seed, "faults"))
+    many = max(len(names), plan.phases.heal_ns // interval_ns) if names else 0
+    turns: list[str] = []
+    for number in range(many):
+        turns = turns or dice.shuffled(names)
+        percent_ns = plan.phases.heal_ns // many // 100
+        yield replace(
+            _fault(turns.pop(), dice, plan.node_ids, has_leader=has_leader),
+            at_ns=percent_ns * (100 * number + dice.between(20, 30)),
+            undo_after_ns=percent_ns * dice.between(50, 65),
+        )
+
+
+def _fault(name: str, dice: Luck, nodes: Sequence[str], *, has_leader: bool) -> Fault:
+    fault = NAMED[name]
+    one = LEADER if has_leader and dice.happens(2, 3) else dice.choice(nodes)
+    match name:
+        case "stop-all" | "power-loss":
+            return fault
+        case "one-way":
+            mute = dice.happens(1, 2) or one == LEADER or len(nodes) == 1
+            return replace(fault, sides=((one,) if mute else tuple(other for other in nodes if other != one),))
+        case "partition" | "hold" | "slow":
+            shape = dice.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(nodes)})
+            cut = shape.cuts(dice, dice.shuffled(nodes))
+            sides = ((one,),) if cut.sides == ((LEADER,),) else cut.sides
+            late_ns = dice.logarithmic(50, 500) * MS if name == "slow" else 0
+            return replace(fault, sides=sides, cut=cut.links, amount_ns=late_ns)
+        case "delay":
+            fault = replace(fault, rate=1.0, amount_ns=dice.logarithmic(50, 1_000) * MS)
+        case "loss":
+            fault = replace(fault, rate=dice.rate("0.1", "0.4"))
+        case "clock-offset" | "clock-step":
+            fault = replace(fault, amount_ns=dice.choice((1, -1)) * dice.logarithmic(1, 300) * SECOND)
+    return replace(fault, nodes=(one,))
+
+
+def draw_operations(
+    plan: Plan, used: Subject, draw: Callable[[Dice, int], Call] | None, *, clients: int, rate: float
+) -> Iterator[PlannedOperation]:
+    """So many a second until the plan heals, each client with a node of its own; then the final reads, at every node.
+
+    Raises:
+        UsageError: the model takes no such operations.
+    """
+    dice, nodes = Luck(stream(plan.seed, "operations")), plan.node_ids
+    draw = draw or _reads_and_writes(used)
+    many = max(1, round(rate * plan.phases.heal_ns / SECOND))
+    calls = [draw(dice, number) for number in range(1, many + 1)]
+    for call, at_ns in zip(calls, sorted(dice.below(plan.phases.heal_ns) for _ in calls), strict=True):
+        client = dice.below(clients)
+        node = nodes[client % len(nodes)] if clients >= len(nodes) else dice.choice(nodes)
+        key, argument = told(call.key), told(call.argument)
+        if problem := _problem(used, Call(call.action, key, argument)):
+            raise UsageError(f"operations of {model_name(used.model)} cannot be drawn so: {problem}. Give `draw`")
+        yield PlannedOperation(client, at_ns, call.action, key, argument, node)
+    writes = sum(call.action in acknowledgements(used.model) for call in calls)
+    answering = tuple(each for each in used.actions if each not in OF_AN_ELEMENT and not _problem(used, Call(each)))
+    reader = Subject(make=used.make, model=used.model, actions=answering, perform=used.perform)
+    for read in final_reads(reader, tuple(dict.fromkeys(told(call.key) for call in calls)), writes + 1):
+        everywhere = is_pure(used.model, Call(read.action, read.key), 1)
+        for number in range(len(nodes)) if everywhere else [dice.below(len(nodes))]:
+            yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, node=nodes[number])
+
+
+def _problem(used: Subject, call: Call) -> str:
+    try:
+        getattr(used.model, "examine", lambda _: None)(call)
+    except MalformedHistory as problem:
+        return str(problem).rstrip(".")
+    return ""
+
+
+def _reads_and_writes(used: Subject) -> Callable[[Dice, int], Call]:
+    """As many of the ones as of the others; no value is written to a key twice."""
+    writes = [action for action in used.actions if action in acknowledgements(used.model)]
+    reads = [action for action in used.actions if action not in writes]
+    written: Counter[str | None] = Counter()
+
+    def draw(dice: Dice, number: int) -> Call:
+        action = dice.choice(dice.choice([actions for actions in (writes, reads) if actions]))
+        key = f"k{number // OPERATIONS_OF_A_KEY + dice.below(KEYS_AT_ONCE)}" if KEYED & used.model.actions else None
+        if action in OF_AN_ELEMENT:
+            return Call(action, key, max(1, written[key] - dice.below(10)))
+        written[key] += action in writes
+        return Call(action, key, of_action(used, action, 0, key, written[key]).argument)
+
+    return draw

@@ -1,0 +1,88 @@
+"""Loss of packets: the proxy sends what it carries through TCP connections of a `namespace`, in which nftables drops some.
+
+So the kernel retransmits and backs off as on a bad network, while servers and clients stay where they are.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import socket
+import subprocess
+import sys
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from ...histories.errors import UsageError
+
+PATIENCE_S: Final = 30.0
+
+
+class LossyNetwork:
+    """A namespace in which each packet is dropped with that probability.
+
+    Raises:
+        UsageError: this machine cannot make one; the text says why.
+    """
+
+    def __init__(self, rate: float) -> None:
+        nft = shutil.which("nft", path=os.pathsep.join([*os.get_exec_path(), "/usr/sbin", "/sbin"]))
+        if nft is None:
+            raise UsageError("nftables is not installed")
+        self._ends: list[socket.socket] = []
+        self._idle: list[list[socket.socket]] = []
+        self._control, theirs = socket.socketpair()
+        self._control.settimeout(PATIENCE_S)
+        with theirs:
+            self._process = subprocess.Popen(  # noqa: S603  # our own program
+                [sys.executable, "-IS", Path(__file__).with_name("namespace.py"), nft, str(rate)],
+                stdin=theirs.fileno(),
+                stderr=subprocess.PIPE,
+                start_new_session=True,
+            )
+        if not self._control.recv(16):
+            raise UsageError(f"nftables cannot be used: {self._end()}")
+
+    async def carry(self, data: bytes) -> None:
+        """Returns when these bytes have got through."""
+        loop = asyncio.get_running_loop()
+        sender, receiver = ends = self._idle.pop() if self._idle else self._connect()
+        await loop.sock_sendall(sender, data)
+        missing = len(data)
+        while missing and (arrived := await loop.sock_recv(receiver, missing)):
+            missing -= len(arrived)
+        self._idle.append(ends)
+
+    def _connect(self) -> list[socket.socket]:
+        self._control.sendall(b"c")
+        ends = [socket.socket(fileno=each) for each in socket.recv_fds(self._control, 1, 2)[1]]
+        for end in ends:
+            end.setblocking(False)
+        self._ends += ends
+        return ends
+
+    def close(self) -> int:
+        """End it, when nothing is being carried; answers how many packets were dropped."""
+        dropped = 0
+        with suppress(OSError, ValueError):
+            self._control.sendall(b"q")
+            dropped = int(self._control.recv(32))
+        self._end()
+        return dropped
+
+    def _end(self) -> str:
+        """Answers the first complaint of the program."""
+        for end in (self._control, *self._ends):
+            end.close()
+        return self._process.communicate(timeout=PATIENCE_S)[1].decode(errors="replace").partition("\n")[0]
+
+
+def why_no_loss() -> str:
+    """What this machine lacks for it, found by trying; "" where nothing."""
+    try:
+        LossyNetwork(0.5).close()
+    except UsageError as error:
+        return str(error)
+    return ""

@@ -1,0 +1,153 @@
+"""Where the nodes of a cluster are: their ports, the addresses of the proxy that lead to them, and who is calling."""
+
+from __future__ import annotations
+
+import os
+import re
+import socket
+import threading
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import suppress
+from itertools import chain
+from pathlib import Path
+from typing import Final
+
+from ...histories.errors import UsageError, no_such
+from .node import LiveNode
+from .proxy import HOST, LinkProxy
+
+PORTS: Final = range(20_000, 32_000)
+"""Below those that Linux gives to outgoing connections, so that none is taken while its server is down."""
+
+PLACEHOLDER: Final = re.compile(r"\{(\{[\w.:]+\})\}|(?<!\$)\{(?:(n\d+)\.)?([a-z]+)(?::(\w+))?\}")
+"""`{port}`, `{n1.address:peer}`; or one in double braces, which is none."""
+
+
+class ServerNetwork:
+    """Ports and addresses of these nodes, each made when it is first mentioned.
+
+    Attributes:
+        proxy: carries what is sent to the addresses.
+        bypasses: a sentence for each link that was seen to go past the proxy.
+    """
+
+    def __init__(self, nodes: Mapping[str, LiveNode], here: Path) -> None:
+        self.proxy = LinkProxy()
+        self.bypasses: list[str] = []
+        self._nodes, self._here = nodes, here
+        self._ports: dict[tuple[str, str], int] = {}
+        self._proxied: dict[tuple[str, str, str], int] = {}
+        self._claims: list[socket.socket] = []
+        self._lock = threading.Lock()
+
+    def close(self) -> None:
+        """Give all ports back."""
+        self.proxy.close()
+        for claim in self._claims:
+            claim.close()
+
+    @property
+    def has_links(self) -> bool:
+        """Whether any node was told an address at which the proxy leads to another."""
+        return len(self._nodes) > 1 and bool(self._proxied)
+
+    def port(self, node: str, label: str = "") -> int:
+        """The port on which a node is to listen; it has one more for each label."""
+        if (node, label) not in self._ports:
+            self._ports[node, label] = self._free_port()
+        return self._ports[node, label]
+
+    def fill(self, node: str, text: str) -> str:
+        """The text with what its placeholders mean to this node.
+
+        Raises:
+            UsageError: there is no such placeholder, or node.
+        """
+        with self._lock:
+            return PLACEHOLDER.sub(lambda at: at[1] or self._meaning(at[2] or node, at[3], at[4] or ""), text)
+
+    def _meaning(self, node: str, word: str, label: str) -> str:
+        if node not in self._nodes:
+            raise no_such("node", node, self._nodes)
+
+        def address(to: str, caller: str = "") -> str:
+            return f"{HOST}:{self._proxy_port(to, label, caller)}"
+
+        meanings: dict[str, Callable[[], object]] = {
+            "node": lambda: node,
+            "number": lambda: node[1:],
+            "host": lambda: HOST,
+            "port": lambda: self.port(node, label),
+            "peers": lambda: ",".join(address(other, node) for other in self._nodes if other != node),
+            "address": lambda: address(node),
+            "addresses": lambda: ",".join(map(address, self._nodes)),
+            "proxy": lambda: self._proxy_port(node, label, ""),
+            "folder": lambda: self._nodes[node].server.folder,
+            "here": lambda: self._here,
+        }
+        if word not in meanings:
+            raise no_such("placeholder", word, meanings)
+        return str(meanings[word]())
+
+    def _proxy_port(self, node: str, label: str, caller: str) -> int:
+        """The port that leads there: that of one caller, or the one that all share."""
+        if (node, label, caller) not in self._proxied:
+            callers = (lambda _source, _port: (caller,)) if caller else self._callers
+            self._proxied[node, label, caller] = self.proxy.listen(node, self.port(node, label), callers)
+        return self._proxied[node, label, caller]
+
+    def _free_port(self) -> int:
+        """One that nobody has; a name among the abstract Unix sockets keeps other clusters from choosing it, too."""
+        first = os.getpid() * 61 % len(PORTS)
+        for port in chain(PORTS[first:], PORTS[:first]):
+            with suppress(OSError), socket.socket(socket.AF_UNIX) as claim, socket.socket() as trial:
+                claim.bind(f"\0upheld-port-{port}")
+                trial.bind((HOST, port))
+                self._claims.append(claim.dup())
+                return port
+        raise UsageError(f"no port from {PORTS[0]} to {PORTS[-1]} is free on {HOST}")
+
+    def _callers(self, source: int, port: int) -> Collection[str]:
+        """The node whose process has this connection; none for a client. Who has hung up already may be any node."""
+
+        def look() -> str:
+            return next((name for here, there, name in _connections() if (here, there) == (source, port)), "")
+
+        name = look()
+        for node in self._nodes.values() if name else ():
+            if name in _descriptors(node):
+                return (node.server.name,)
+        return () if name and look() else tuple(self._nodes)
+
+    def look_for_bypasses(self) -> None:
+        """Note which nodes are connected to the very port of another."""
+        with self._lock:
+            owners = {port: node for (node, _), port in self._ports.items()}
+        direct = {name: owners[there] for _, there, name in _connections() if there in owners}
+        for caller, node in self._nodes.items() if direct else ():
+            for other in sorted({direct[name] for name in _descriptors(node) if name in direct} - {caller}):
+                self.bypasses.append(
+                    f"{caller} talks to {other} past the proxy, where no fault of links reaches it; "
+                    "let nodes announce {address} or {proxy}, not {port}"
+                )
+
+
+def _connections() -> Iterator[tuple[int, int, str]]:
+    """The TCP sockets that a process has open: the port of each, that of its other end, and the name of its descriptor.
+
+    psutil would read these tables anew for each process, and the proxy waits meanwhile.
+    """
+    for table in ("/proc/net/tcp", "/proc/net/tcp6"):
+        with suppress(FileNotFoundError), Path(table).open(encoding="ascii") as lines:
+            next(lines)
+            for fields in map(str.split, lines):
+                if fields[9] != "0":
+                    yield int(fields[1][-4:], 16), int(fields[2][-4:], 16), f"socket:[{fields[9]}]"
+
+
+def _descriptors(node: LiveNode) -> Iterator[str]:
+    for pid in node.pids():
+        with suppress(OSError):
+            for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+                with suppress(OSError):
+                    yield str(descriptor.readlink())

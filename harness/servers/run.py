@@ -1,0 +1,163 @@
+"""A plan, done to servers in real time: operations under faults, the heal, a quiet time, and the final reads."""
+
+from __future__ import annotations
+
+import sched
+import threading
+import time
+from collections.abc import Callable, Collection, Sequence
+from concurrent.futures import FIRST_EXCEPTION, Future, wait
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+from ...histories.event import PHASES, Kind
+from ...histories.history import Header
+from ...histories.recorder import record
+from ...impl.node import MS, SECOND
+from ...specs.model import Model
+from ..plan import Fault, Plan, PlannedOperation
+from ..simulator.nemesis import whom
+from .clients import LiveClient, in_background
+from .faults import Ending, ServerWorld
+
+LATE_NS: Final = 250 * MS
+"""An operation that is overdue by more is left out, so that no burst follows a timeout."""
+
+AGAIN_NS: Final = 100 * MS
+"""A final read that failed is followed by a new one so much later."""
+
+
+@dataclass
+class DoneFault:
+    """A fault as it happened: whom it hit, from when until when, and whether it changed the fate of anything."""
+
+    fault: Fault
+    begin_ns: int
+    end_ns: int = 0
+    fired: bool = False
+
+
+class LiveRun:
+    """One run, which is recorded into a file while it happens.
+
+    Attributes:
+        world, plan, path: to whom it is done, what, and the file.
+        faults: those that were done, in the order in which they began.
+        answers: what came back to the clients.
+        read, unread: the final reads that were answered, and those that never were.
+    """
+
+    def __init__(
+        self, world: ServerWorld, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
+    ) -> None:
+        self.faults: list[DoneFault] = []
+        self.answers: list[str] = []
+        self.read: list[PlannedOperation] = []
+        self.unread: list[PlannedOperation] = []
+        self.world, self.plan, self.path = world, plan, path
+        self._in_force: dict[int, Ending] = {}
+        self._stopped = threading.Event()
+        self._agenda = sched.scheduler(self._now_ns, self._sleep)
+        self._origin_ns = time.monotonic_ns()
+        self._recorder = record(path, header=header, definite=definite, clock=self._now_ns)
+        self._working: list[Future[None]] = []
+
+    def perform(self, ask: Callable[..., Any], model: Model[Any], left_out: Collection[str]) -> None:
+        """Do all of it, but for faults of those kinds.
+
+        Raises:
+            UsageError: a result is no JSON value, or a server cannot be started again.
+        """
+        plan, phases = self.plan, self.plan.phases
+        clients = {
+            number: LiveClient(ask, model, self._recorder, plan.client_timeout_ns / SECOND)
+            for number in sorted({each.client for each in plan.operations})
+        }
+
+        def start(work: Callable[[LiveClient, Sequence[PlannedOperation]], None], *, final: bool) -> None:
+            due = [each for each in plan.operations if (each.at_ns >= phases.final_ns) is final]
+            self._working = [
+                in_background(work, client, [each for each in due if each.client == number])
+                for number, client in clients.items()
+            ]
+
+        try:
+            self._phase("storm")
+            start(self._keep_pace, final=False)
+            for fault in plan.faults:
+                if fault.fault not in left_out:
+                    self._agenda.enterabs(fault.at_ns or 0, 1, self._begin, (fault,))
+            self._agenda.run()
+            self._sleep(phases.heal_ns - self._now_ns())
+            self._phase("heal")
+            for node in self.world.nodes.values():
+                node.start()
+            self._join()
+            self._phase("quiet")
+            self._sleep(phases.final_ns - phases.quiet_ns)
+            self._phase("final")
+            start(self._read_finally, final=True)
+            self._join()
+        finally:
+            self._stopped.set()
+            self._recorder.close()
+            for client in clients.values():
+                client.close()
+                self.answers += client.answers
+            for end in self._in_force.values():
+                end()
+
+    def _now_ns(self) -> int:
+        return time.monotonic_ns() - self._origin_ns
+
+    def _sleep(self, time_ns: float) -> None:
+        """What stops a client is raised at once."""
+        until_ns = self._now_ns() + time_ns
+        for client in wait(self._working, max(0, time_ns) / SECOND, FIRST_EXCEPTION).done:
+            client.result()
+        time.sleep(max(0, until_ns - self._now_ns()) / SECOND)
+
+    def _join(self) -> None:
+        for client in self._working:
+            client.result()
+
+    def _phase(self, name: str) -> None:
+        self._recorder.event(PHASES, Kind.INFO, name)
+
+    # --- faults
+
+    def _begin(self, planned: Fault) -> None:
+        fault, number, heal_ns = self.world.resolved(planned), len(self.faults), self.plan.phases.heal_ns
+        self.faults.append(DoneFault(fault, self._now_ns()))
+        self._recorder.event("nemesis", Kind.INFO, fault.fault, value=whom(fault))
+        self._in_force[number] = self.world.begin(fault)
+        lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
+        self._agenda.enterabs(min(heal_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end, (number,))
+
+    def _end(self, number: int) -> None:
+        done = self.faults[number]
+        done.fired = self._in_force.pop(number)()
+        done.end_ns = self._now_ns()
+        if done.fault.fault != "clock-step":
+            self._recorder.event("nemesis", Kind.INFO, f"undo-{done.fault.fault}", value=whom(done.fault))
+
+    # --- clients
+
+    def _keep_pace(self, client: LiveClient, operations: Sequence[PlannedOperation]) -> None:
+        for planned in operations:
+            early_ns = planned.at_ns - self._now_ns()
+            if self._stopped.wait(max(0, early_ns) / SECOND):
+                return
+            if early_ns > -LATE_NS or planned is operations[0]:
+                client.perform(planned, self.world.nodes[planned.node].server)
+
+    def _read_finally(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
+        """Each until it is answered, as a new operation each time, or the time for recovery is over."""
+        deadline_ns = self._now_ns() + self.plan.phases.end_ns - self.plan.phases.final_ns
+        for number, planned in enumerate(reads):
+            while not client.perform(planned, self.world.nodes[planned.node].server):
+                if self._now_ns() > deadline_ns or self._stopped.wait(AGAIN_NS / SECOND):
+                    self.unread.extend(reads[number:])
+                    return
+            self.read.append(planned)
