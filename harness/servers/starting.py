@@ -7,8 +7,8 @@ import shlex
 import shutil
 import sys
 import tempfile
+import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import as_completed
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
@@ -143,10 +143,14 @@ def _hand_over(node: LiveNode) -> None:
 
 
 def _who_leads(leader: Callable[[Server], object], servers: Sequence[Server], patience_s: float) -> str:
-    """The first that says so; "" where none does in time."""
-    asked = {in_background(leader, server): server.name for server in servers}
-    with suppress(TimeoutError):
-        for answer in as_completed(asked, patience_s):
-            if answer.exception() is None and answer.result():
-                return asked[answer]
+    """The first that says so; "" where none does in time. Each is asked again and again, since there may be an election."""
+    deadline = time.monotonic() + patience_s
+    asked = {server: in_background(leader, server) for server in servers}
+    while time.monotonic() < deadline:
+        time.sleep(0.05)
+        for server, answer in asked.items():
+            if answer.done():
+                if answer.exception() is None and answer.result():
+                    return server.name
+                asked[server] = in_background(leader, server)
     return ""

@@ -39,7 +39,7 @@ def _in_time(operations: Sequence[Operation], faults: Sequence[DoneFault]) -> It
     around = [done for done in before if done.end_ns >= first_ns] or before[-1:]
     lines = [(done.begin_ns, _told_fault(done)) for done in around[:FAULTS_TOLD]]
     if more := around[FAULTS_TOLD:]:
-        lines.append((more[0].begin_ns, "; then ".join(dict.fromkeys(_name(done.fault) for done in more))))
+        lines.append((more[0].begin_ns, "; then ".join(dict.fromkeys(fault_in_words(done.fault) for done in more))))
     lines += [(_time_ns(each), _told_operation(each)) for each in operations]
     for time_ns, line in sorted(lines):
         yield f"at {_seconds(time_ns)}: {line}"
@@ -61,10 +61,10 @@ def _told_operation(operation: Operation) -> str:
 
 
 def _told_fault(done: DoneFault) -> str:
-    return _name(done.fault) + ("" if done.fault.fault == "clock-step" else f", until {_seconds(done.end_ns)}")
+    return fault_in_words(done.fault) + ("" if done.fault.fault == "clock-step" else f", until {_seconds(done.end_ns)}")
 
 
-def _name(fault: Fault) -> str:
+def fault_in_words(fault: Fault) -> str:
     """`partition n1 | n2 n3 (one way)`."""
     hit = " | ".join(map(" ".join, fault.sides)) or " ".join(fault.cut or fault.nodes)
     how = [

@@ -21,7 +21,7 @@ from ..modules import as_typed
 from ..threads.client import weighed
 from .drawing import NAMED, fault_names
 from .run import LiveRun
-from .story import story_with_faults
+from .story import fault_in_words, story_with_faults
 
 
 def judged(run: LiveRun, question: Question, model: Model[Any], left_out: Mapping[str, str]) -> Verdict:
@@ -65,6 +65,8 @@ def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) ->
         notes.append(f"left out: {kinds} ({reason})")
     missing = [kind for kind in demanded if kind not in fired]
     notes += [f"{kind} had no effect: {_why_in_vain(kind)}" for kind in missing if kind not in left_out]
+    if idle := [fault_in_words(done.fault) for done in run.faults if not done.fired and done.fault.fault in fired]:
+        notes.append(f"without effect: {'; '.join(dict.fromkeys(idle))}")
     if silent := sorted({read.node for read in run.unread}):
         notes.append(f"final reads were not answered by {', '.join(silent)}")
     evidence = {**verdict.evidence, "faults": dict(fired), "left_out": dict(left_out)}
