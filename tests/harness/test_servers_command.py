@@ -1,0 +1,67 @@
+"""`upheld live`: what it keeps and prints, and that nothing outlives it."""
+
+import json
+import shlex
+import signal
+import subprocess
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from probing import EXAMPLES, KV, MS, eventually, has_recorded, signal_and_see_all_end
+
+from upheld import Fault, check_linearizability, parse, read_history
+from upheld.harness.servers.run import DoneFault
+from upheld.harness.servers.story import story_with_faults
+
+LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", "--nodes", "2"]
+
+
+def test_a_run_is_kept_shown_and_done_again(upheld):
+    first = json.loads(upheld(*LIVE, "--faults", "pause", "--seconds", 1, "--settle", 0, "--timeout", 30, "--json").out)
+    assert (first["verdict"], first["evidence"]["faults"]) == ("upheld", {"pause": 1})
+    again = json.loads(upheld(*first["replay"].split()[1:], "--json").out)
+    assert again["history"] != first["history"]
+    assert Path(again["plan"]).read_bytes() == Path(first["plan"]).read_bytes()
+    assert upheld("show", "latest").status == 0
+    assert [run["run"] for run in json.loads(upheld("runs", "--json").out)["runs"]] == ["1", "2"]
+
+
+@pytest.mark.parametrize(
+    "wrong", ["--faults kil", "--client ask", "--model vk", "--definite builtins:len", "--grace -1"]
+)
+def test_bad_input_gets_one_line(upheld, wrong):
+    result = upheld(*LIVE, *wrong.split())
+    assert (result.status, result.out, result.err.count("\n")) == (2, "", 1)
+
+
+@pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
+def test_no_process_or_port_outlives_it_and_the_history_does(tmp_path, number, status):
+    command = [sys.executable, "-m", "upheld", *LIVE, "--faults", "pause", "--interval", "2", "--store", tmp_path]
+    with subprocess.Popen(command, start_new_session=True) as child:
+        eventually(lambda: has_recorded(tmp_path / "live", '"pause"'))
+        assert signal_and_see_all_end(child, number) == (5, 4)
+    assert child.returncode == status
+    assert "pause" in {event.action for event in read_history(tmp_path / "live/1/history.jsonl")}
+
+
+@pytest.mark.parametrize("width", [80, 160])
+def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
+    """No two real runs have the same times, so this one is written down."""
+    history = parse(
+        "0 invoke put x: 7 time=1500000000 node=n1\n0 ok put time=1502000000 node=n1\n"
+        "1 invoke get x: time=9000000000 node=n2\n1 ok get x: null time=9001000000 node=n2"
+    )
+    faults = [
+        DoneFault(Fault(fault="pause", nodes=("n2",)), 100 * MS, 500 * MS, fired=True),
+        DoneFault(Fault(fault="partition", sides=(("n1",), ("n2",)), one_way=True), 1_000 * MS, 4_000 * MS, fired=True),
+        DoneFault(Fault(fault="crash", nodes=("n1",)), 5_000 * MS, 6_000 * MS, fired=True),
+    ]
+    verdict = check_linearizability(history, "kv")
+    verdict = replace(verdict, anomaly=replace(verdict.anomaly, story=story_with_faults(verdict.anomaly, faults)))
+    monkeypatch.setattr(sys.modules["upheld.cli.live"], "_run", lambda *_: (verdict, Path("runs/live/1")))
+    monkeypatch.setattr("upheld.cli.face.UNLIMITED", width)
+    result = upheld(*LIVE)
+    assert result.status == 1
+    golden(f"live-{width}.txt", result.out)

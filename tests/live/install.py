@@ -1,0 +1,34 @@
+"""Makes sure that there are the servers and tools of these tests: Debian's packages, installed where that is allowed."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+PACKAGES = {
+    "bin/redis-server": "redis-server",
+    "bin/etcd": "etcd-server",
+    "lib/postgresql/*/bin/initdb": "postgresql",
+    "sbin/nft": "nftables",
+    "lib/*/faketime": "libfaketime",
+}
+POLICY = Path("/usr/sbin/policy-rc.d")
+"""Debian starts a server when it is installed, unless this program forbids it, as it does in containers."""
+
+
+def main() -> None:
+    missing = [package for pattern, package in PACKAGES.items() if not any(Path("/usr").glob(pattern))]
+    if not missing:
+        return
+    if shutil.which("apt-get") is None or os.geteuid() != 0 or not POLICY.exists():
+        sys.exit(f"These tests need packages, some of which start services: sudo apt-get install {' '.join(missing)}")
+    subprocess.run(["apt-get", "update"], check=True)
+    unattended = os.environ | {"DEBIAN_FRONTEND": "noninteractive"}
+    subprocess.run(["apt-get", "install", "-y", "--no-install-recommends", *missing], check=True, env=unattended)
+
+
+if __name__ == "__main__":
+    main()

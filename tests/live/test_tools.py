@@ -1,0 +1,53 @@
+"""The faults that take nftables, libfaketime and lazyfs have their effect on a real server."""
+
+import time
+
+import pytest
+from probing import MS, PROBE, say
+
+import upheld
+
+
+def require(cluster, fault):
+    if reason := cluster.can(fault):
+        pytest.skip(f"{fault}: {reason}")
+
+
+def test_loss_makes_tcp_send_again_and_spares_other_links():
+    with upheld.cluster([*PROBE, "{addresses}"]) as cluster:
+        require(cluster, "loss")
+        n1, n2, n3 = cluster.servers
+        with cluster.fault("loss", nodes=["n1"], rate=1):
+            say(n1, "send", 1, "late")
+            say(n3, "echo", 1, "spared")
+            time.sleep(0.5)
+            assert say(n2, "heard") == ["spared"]
+        assert say(n1, "receive", 1) == "late"
+        with cluster.fault("loss", nodes=["n1"], rate=0.1):
+            began = time.monotonic()
+            assert [say(n1, "echo", 1, number) for number in range(50)] == list(range(50))
+            assert time.monotonic() - began > 0.2  # the least time after which Linux sends again
+
+
+@pytest.mark.parametrize(("fault", "afterwards"), [("clock-offset", 0), ("clock-step", -1)])
+def test_the_clock_of_one_server_jumps(fault, afterwards):
+    def hours_off():
+        return [round((say(server, "time") - time.time()) / 3600) for server in cluster.servers]
+
+    with upheld.cluster(PROBE, nodes=2, clocks=True) as cluster:
+        with cluster.fault(fault, nodes=["n1"], amount_ns=-3_600_000 * MS):
+            assert hours_off() == [-1, 0]
+        assert hours_off() == [afterwards, 0]
+
+
+def test_a_loss_of_power_takes_what_was_not_synced_and_a_kill_does_not(tmp_path):
+    with upheld.cluster(PROBE, nodes=1, disks=True, folder=tmp_path) as cluster:
+        require(cluster, "power-loss")
+        (n1,) = cluster.servers
+        say(n1, "write", "synced", True)
+        say(n1, "write", " and not", False)
+        with cluster.fault("kill"):
+            assert (n1.folder / "file").read_text() == "synced and not"
+        with cluster.fault("power-loss"):
+            assert (n1.folder / "file").read_text() == "synced"
+    assert list(n1.folder.iterdir()) == []
