@@ -22,7 +22,9 @@ if TYPE_CHECKING:
     from .checkers.linearizability import Linearizable
     from .checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, on_history, on_trace
     from .claims.claim import Claim, Derived, Examination, Trials
-    from .harness.plan import Plan
+    from .harness.plan import Fault, Plan
+    from .harness.servers.node import Server
+    from .harness.servers.starting import cluster
     from .harness.simulator.run import Run, run_plan
     from .harness.swarm import generate_plan
     from .harness.system import Budget, Experiment, System, Variant
@@ -58,6 +60,7 @@ __all__ = [
     "Evidence",
     "Examination",
     "Experiment",
+    "Fault",
     "FinalSums",
     "Follower",
     "GetsAndPuts",
@@ -83,6 +86,7 @@ __all__ = [
     "Run",
     "SequentialClient",
     "SequentialNode",
+    "Server",
     "Stressed",
     "System",
     "Trace",
@@ -95,6 +99,7 @@ __all__ = [
     "Variant",
     "Verdict",
     "check_linearizability",
+    "cluster",
     "exercise",
     "generate_plan",
     "on_history",
@@ -116,7 +121,9 @@ _HOMES = {
     "checkers.linearizability": ("Linearizable",),
     "checkers.verdict": ("Anomaly", "Refuted", "Undecided", "Upheld", "Verdict", "on_history", "on_trace"),
     "claims.claim": ("Claim", "Derived", "Examination", "Trials"),
-    "harness.plan": ("Plan",),
+    "harness.plan": ("Fault", "Plan"),
+    "harness.servers.node": ("Server",),
+    "harness.servers.starting": ("cluster",),
     "harness.threads": ("Stressed", "exercise", "stress"),
     "harness.swarm": ("generate_plan",),
     "harness.system": ("Budget", "Experiment", "System", "Variant"),

@@ -40,6 +40,7 @@ nav:
       - pytest.md
       - story.md
       - stress.md
+      - servers.md
       - protocols.md
       - logs.md
       - generate.md

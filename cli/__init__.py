@@ -24,6 +24,7 @@ from .explain import explain
 from .face import command, complain
 from .generate import generate
 from .listing import list_known
+from .live import live
 from .replay import replay
 from .report import report
 from .run import run
@@ -52,6 +53,7 @@ for name, function in (
     ("replay", replay),
     ("check", check),
     ("stress", stress),
+    ("live", live),
     ("show", show),
     ("report", report),
     ("list", list_known),

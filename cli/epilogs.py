@@ -21,6 +21,7 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld check store/ --consistency causal,session": "every history there",
     },
     "stress": {"upheld stress queue:Queue --model queue": "three threads share it"},
+    "live": {"upheld live --start 'python3 kv.py {port} {peers}' --client kv:ask": "3 nodes"},
     "spec": {
         "upheld spec list": "what is specified",
         "upheld spec explore raft --bounds nodes=2": "all of its states",

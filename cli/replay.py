@@ -9,6 +9,7 @@ import typer
 
 from .face import Face
 from .listing import registry_of
+from .live import LIVE, replay_live
 from .options import STORE, StoreOption
 from .status import Status, gravest, status_of
 from .stress import stress
@@ -45,6 +46,8 @@ def replay(
         plan = _plan_of(plan)
     if plan.name == "stress.json":
         return stress(face, replay=plan, store=store)
+    if (plan.parent / LIVE).is_file():
+        return replay_live(face, plan, store)
     with face.progress(f"replaying {plan}"):
         registry = registry_of(modules or filter(None, [module_of(plan)]))
         replayed = verification.replay(plan, registry, Store(store))
