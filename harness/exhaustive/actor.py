@@ -1,0 +1,189 @@
+"""What nodes and clients have in common where there is no time: code and timers, and one step after another."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Hashable, Iterator
+from dataclasses import dataclass, field
+from typing import Any, Final, TypeAlias
+
+from msgspec.structs import replace
+
+from ...histories.errors import UpheldError, UsageError
+from ...histories.event import Event
+from ...histories.trace import Note
+from ...histories.values import freeze
+from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
+from ..plan import Plan
+from ..randomness import Luck, stream
+from ..simulator.kernel import place_of
+from ..simulator.messages import require_immutable
+from ..system import Variant
+from .schedule import Envelope, Move
+from .snapshot import snapshot
+
+Observation: TypeAlias = Note | Event
+"""What checkers get to see: a note of the trace, or an event of the history."""
+
+LIFE_NS: Final = 86_400 * SECOND
+"""The clock of each life begins so much later than that of the last."""
+
+
+@dataclass
+class Reaction:
+    """What others can tell of one step.
+
+    Attributes:
+        sent: messages.
+        seen: notes and events, in order.
+        syncs: how often the handler waited for its disk.
+        findings: exceptions in the code.
+    """
+
+    sent: list[Envelope] = field(default_factory=list)
+    seen: list[Observation] = field(default_factory=list)
+    syncs: int = 0
+    findings: list[str] = field(default_factory=list)
+
+
+@dataclass
+class TimerClock:
+    """A clock that stands still, but for the delay of each timer that fires at its owner."""
+
+    now_ns: int = 0
+
+    def wall_ns(self) -> int:
+        """The same as the monotonic time."""
+        return self.now_ns
+
+    def monotonic_ns(self) -> int:
+        """How long its owner has waited."""
+        return self.now_ns
+
+
+class Actor(ABC):
+    """A node or a client, through all its lives.
+
+    Attributes:
+        name: n1, c0.
+        address: where it gets its messages in this life.
+        clock: of this life.
+    """
+
+    def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
+        self.name = self.address = name
+        self.clock = TimerClock()
+        self._plan, self._variant = plan, variant
+        self._code: Any = None
+        self._lives = 0
+        self._timers: dict[str, int] = {}
+        self._out, self._reaction = RecordingOutbox(), Reaction()
+
+    def anew(self) -> Actor:
+        """The same one as it was before it started."""
+        return type(self)(self.name, self._plan, self._variant)
+
+    def start(self) -> Reaction:
+        """Begin the first life."""
+        self._begin_life()
+        return self._reaction
+
+    def moves(self) -> Iterator[Move]:
+        """What it can do next without a message."""
+        return (Move("fire", self.address, name=name) for name in sorted(self._timers))
+
+    def can(self, move: Move) -> bool:
+        """Whether this is one of its own next steps, with a crash in it or without."""
+        return replace(move, crash_in_sync=0) in self.moves()
+
+    def take(self, move: Move, message: Message | None = None) -> Reaction:
+        """Take one of its own steps, or the delivery of this message."""
+        self._reaction = Reaction()
+        if move.do == "fire":
+            self.clock.now_ns += self._timers.pop(move.name)
+            self._handle(move, "on_timer", move.name)
+        elif move.do == "deliver":
+            self._handle(move, "on_message", move.peer, message)
+        else:
+            self._take(move)
+        return self._reaction
+
+    def state(self) -> Hashable | None:
+        """All that its future depends on; clock and dice count where the code has kept them."""
+        held = (self._code, self._lives, sorted(self._timers.items()), self._kept())
+        return snapshot(held, without=(self._out, self._plan.settings))
+
+    def _make(self, factory: Any, **more: Any) -> None:
+        self._lives += 1
+        self._code, self._timers, self._out = None, {}, RecordingOutbox()
+        self.clock = TimerClock((self._lives - 1) * LIFE_NS)
+        dice = Luck(stream(self._plan.seed, "dice", f"{self.name}/{self._lives}"))
+        context = Context(self.address, self._plan.node_ids, self.clock, dice, settings=self._plan.settings, **more)
+        try:
+            self._code = factory(context)
+        except Exception as error:  # noqa: BLE001  # whatever a factory raises is a finding
+            self._note("crash", self._found(error))
+
+    def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
+        """Call a handler, and carry out its effects: up to the crash, if there is one."""
+        if self._code is None:
+            return
+        out, why, last_sync = self._out, "", move.crash_in_sync if move else 0
+        try:
+            getattr(self._code, handler)(*arguments, out)
+        except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding
+            why, last_sync = self._found(error), 1
+        effects, out.effects = out.effects, []
+        syncs = [place for place, effect in enumerate(effects) if effect.name == "sync"]
+        for effect in effects[: syncs[last_sync - 1]] if 0 < last_sync <= len(syncs) else effects:
+            if out is self._out:
+                self._carry_out(effect, move)
+        if last_sync and out is self._out:
+            self._crash(why or "crash", restarts=move is not None)
+
+    def _carry_out(self, effect: Effect, move: Move | None) -> None:
+        match effect.name, effect.arguments:
+            case "send", (to, message):
+                require_immutable(type(message))
+                self._reaction.sent.append(Envelope(self.address, to, message))
+            case "set_timer", (name, delay_ns):
+                if type(delay_ns) is not int or delay_ns < 0:
+                    raise UsageError(
+                        f"{self.name} sets timer {name!r} to {delay_ns!r}; a delay is an int, and not negative"
+                    )
+                self._timers[name] = delay_ns
+            case "cancel_timer", (name,):
+                self._timers.pop(name, None)
+            case "note", (kind, *facts):
+                self._note(kind, *facts)
+            case _:
+                self._own_effect(effect, move)
+
+    def _note(self, kind: str, *facts: Any) -> None:
+        self._reaction.seen.append(Note(0, self.address, kind, tuple(map(freeze, facts))))
+
+    def _found(self, error: Exception) -> str:
+        if isinstance(error, UpheldError | MemoryError):
+            raise error
+        self._reaction.findings.append(f"{type(error).__name__}: {error} ({place_of(error)})")
+        return f"{type(error).__name__} at {place_of(error)}"
+
+    @abstractmethod
+    def _begin_life(self) -> None:
+        """Make the code anew."""
+
+    @abstractmethod
+    def _take(self, move: Move) -> None:
+        """A step that only this kind of actor has."""
+
+    @abstractmethod
+    def _own_effect(self, effect: Effect, move: Move | None) -> None:
+        """An effect that only this kind of actor has."""
+
+    @abstractmethod
+    def _crash(self, why: str, *, restarts: bool) -> None:
+        """End this life."""
+
+    @abstractmethod
+    def _kept(self) -> Any:
+        """What outlives the code."""

@@ -1,0 +1,139 @@
+"""A node with its disk, and a client with its operations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from ...histories.errors import UsageError
+from ...histories.event import MISSING, Event, Kind
+from ...histories.values import Value, freeze, identity, to_json
+from ...impl.node import Effect, Invocation
+from ..plan import Plan
+from ..simulator.caller import resolve
+from ..simulator.disk import NodeDisk
+from ..system import Variant
+from .actor import Actor
+from .schedule import ANY_NODE, Move
+
+
+class NodeActor(Actor):
+    """A node. After a crash it starts again at once: to others, one that is down is one that takes no step."""
+
+    def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
+        super().__init__(name, plan, variant)
+        self._disk = NodeDisk(0)
+
+    def moves(self) -> Iterator[Move]:
+        """Its timers, and a crash."""
+        yield from super().moves()
+        yield Move("crash", self.address)
+
+    def _begin_life(self) -> None:
+        self._note("restart" if self._lives else "start")
+        self._make(self._variant.nodes, stored=self._disk.stored)
+        self._handle(None, "on_start")
+
+    def _take(self, move: Move) -> None:
+        self._crash(move.do, restarts=True)
+
+    def _own_effect(self, effect: Effect, move: Move | None) -> None:
+        match effect.name:
+            case "store":
+                self._disk.store(*effect.arguments)
+            case "erase":
+                self._disk.erase(*effect.arguments)
+            case "sync":
+                self._disk.flush()
+                self._reaction.syncs += move is not None
+
+    def _crash(self, why: str, *, restarts: bool) -> None:
+        if self._code is not None:
+            self._note("crash", why)
+        self._disk.crash()
+        self._code, self._timers = None, {}
+        if restarts:
+            self._begin_life()
+
+    def _kept(self) -> Any:
+        return self._disk
+
+
+class ClientActor(Actor):
+    """A client with its operations. When nobody knows how one ended, it goes on with a new process and address."""
+
+    def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
+        super().__init__(name, plan, variant)
+        self._number = int(name.removeprefix("c"))
+        self._left = [each for each in plan.operations if each.client == self._number]
+        self._open: Invocation | None = None
+        self._observed: dict[Any, Value] = {}
+
+    def moves(self) -> Iterator[Move]:
+        """Its timers, and the next operation; to give up the last one would tell no checker anything."""
+        yield from super().moves()
+        if self._left and self._open:
+            yield Move("give-up", self.address)
+        elif self._left:
+            planned = self._left[0]
+            body = ", ".join(to_json(freeze(part)) for part in (planned.key, planned.argument) if part is not None)
+            for node in self._plan.node_ids if planned.node == ANY_NODE else (planned.node,):
+                yield Move("invoke", self.address, node, planned.action, body)
+
+    def _begin_life(self) -> None:
+        self.address = f"{self.name}.{self._lives + 1}" if self._lives else self.name
+        self._make(self._variant.client)
+
+    def _take(self, move: Move) -> None:
+        if move.do == "give-up":
+            self._give_up("timeout")
+            return
+        planned = self._left.pop(0)
+        key = freeze(planned.key)
+        argument = resolve(planned.argument, self._observed.get(identity(key)))
+        self._open = Invocation(planned.action, key, argument, move.peer)
+        self._record(Kind.INVOKE, value=MISSING if argument is None else argument, node=move.peer or None)
+        self._handle(move, "on_invoke", self._open)
+
+    def _own_effect(self, effect: Effect, move: Move | None) -> None:
+        if effect.name != "complete" or self._open is None:
+            return
+        outcome, result = effect.arguments[0], freeze(effect.arguments[1])
+        node = move.peer if move and move.do == "deliver" else None
+        match outcome:
+            case "ok":
+                self._record(Kind.OK, value=result, node=node)
+                if result is not None and not isinstance(result, bool):
+                    self._observed[identity(self._open.key)] = result
+            case "fail":
+                self._record(Kind.FAIL, error=result, node=node)
+            case "info":
+                self._give_up(result)
+            case _:
+                raise UsageError(f"{self.name} completes an operation with {outcome!r}; say ok, fail or info")
+        self._open = None
+
+    def _crash(self, why: str, *, restarts: bool) -> None:  # noqa: ARG002  # a client is always replaced
+        self._note("crash", why)
+        self._give_up("the client crashed")
+
+    def _give_up(self, why: Value) -> None:
+        self._record(Kind.INFO, error=why)
+        self._open = None
+        self._begin_life()
+
+    def _record(self, kind: Kind, **told: Any) -> None:
+        if self._open is not None:
+            clients = max(each.client for each in self._plan.operations) + 1
+            told |= {"action": self._open.action, "key": self._open.key, "session": self._number}
+            self._reaction.seen.append(Event(process=self._number + (self._lives - 1) * clients, kind=kind, **told))
+
+    def _kept(self) -> Any:
+        return len(self._left), self._open, self._observed
+
+
+def actors_of(plan: Plan, variant: Variant) -> list[Actor]:
+    """All nodes and clients of a plan, before they start."""
+    clients = sorted({each.client for each in plan.operations})
+    nodes = [NodeActor(name, plan, variant) for name in plan.node_ids]
+    return [*nodes, *(ClientActor(f"c{number}", plan, variant) for number in clients)]

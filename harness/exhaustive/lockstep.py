@@ -1,0 +1,163 @@
+"""A specification that goes along with the code: each step of a node must be one that the protocol has there."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Hashable, Iterator
+from dataclasses import replace
+from functools import cache
+from itertools import takewhile
+from traceback import walk_stack
+from typing import Any, Final, TypeAlias
+
+from ...checkers.traces.logs import notes
+from ...checkers.traces.mapping import Event, Map
+from ...checkers.traces.validate import begun
+from ...histories.trace import Note, Trace
+from .actor import Observation
+from .numbering import Numbering
+from .observer import Halt
+from .snapshot import snapshot
+
+Place: TypeAlias = tuple[int, int]
+"""How far one run is: what the map remembers of its notes, and the states that the protocol may be in."""
+
+Numbers: TypeAlias = tuple[int, ...]
+
+
+def goes_in_step(mapping: Map) -> bool:
+    """Whether a map reads notes as they come. One that first looks at the whole trace cannot go along."""
+    read = getattr(mapping, "read", None)
+    return not hasattr(mapping, "knowing") and (read is None or inspect.isgeneratorfunction(read))
+
+
+class LockStep:
+    """Follows a map as `Refines` does, a step at a time; each run by itself, where the map tells several apart."""
+
+    def __init__(self, mapping: Map, nodes: tuple[str, ...]) -> None:
+        self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
+        self._run_of = getattr(mapping, "run_of", None)
+        self._followers: dict[Hashable, _Follower] = {}
+        self._states: Numbering[dict[Any, tuple[_Follower, Place]]] = Numbering()
+        self._states.number(frozenset(), {})
+        self._parts = cache(self._by_run)
+
+    def heeds(self, seen: Observation, /) -> bool:
+        """Whether it is a note that belongs to a run."""
+        return isinstance(seen, Note) and (self._run_of is None or self._run_of(_named(seen)) is not None)
+
+    def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
+        """Where each run is then."""
+        runs = dict(self._states[state])
+        for run, part in self._parts(seen).items():
+            follower, before = runs.get(run) or (self._follower(part[0]), (0, 0))
+            place = follower.after(before, part)
+            if isinstance(place, Halt):
+                return place
+            runs[run] = follower, place
+        return self._states.number(frozenset(runs.items()), runs)
+
+    def _by_run(self, seen: tuple[Note, ...]) -> dict[Any, tuple[Note, ...]]:
+        parts: dict[Any, tuple[Note, ...]] = {}
+        for note in seen:
+            run = self._run_of and self._run_of(_named(note))
+            parts[run] = (*parts.get(run, ()), note)
+        return parts
+
+    def _follower(self, first: Note) -> _Follower:
+        if first not in self._followers:
+            starting = getattr(self._mapping, "starting", lambda _: self._mapping)
+            self._followers[first] = (
+                _Follower(starting(_named(first)), ())
+                if self._run_of
+                else _Follower(starting(self._header), (self._header,))
+            )
+        return self._followers[first]
+
+
+class _Follower:
+    """One run of a protocol in all schedules.
+
+    Args:
+        mapping: as it is for this run.
+        header: what comes before the first note.
+    """
+
+    def __init__(self, mapping: Map, header: tuple[Event, ...]) -> None:
+        self._mapping, self._validator = mapping, begun(mapping)
+        self._events: Numbering[Event] = Numbering()
+        self._readings: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
+        self._readings.number(None, (header, 0))
+        self._frontiers: Numbering[tuple[Any, ...]] = Numbering()
+        self._frontier((self._validator.rules.initial,))
+        self._read, self._follow = cache(self._read_on), cache(self._follow_one)
+
+    def after(self, place: Place, seen: tuple[Note, ...]) -> Place | Halt:
+        """The place after these notes. What the map still holds back must fit, too: the trace may end here."""
+        reading, given, held_back = self._read(place[0], seen)
+        frontier = self._through(place[1], given)
+        if isinstance(frontier, Halt):
+            return frontier
+        end = self._through(frontier, held_back)
+        return end if isinstance(end, Halt) else (reading, frontier)
+
+    def _through(self, frontier: int, events: Numbers) -> int | Halt:
+        for event in events:
+            after = self._follow(frontier, event)
+            if isinstance(after, Halt):
+                return after
+            frontier = after
+        return frontier
+
+    def _follow_one(self, frontier: int, event: int) -> int | Halt:
+        validator = replace(self._validator, states=dict.fromkeys(self._frontiers[frontier]))
+        validator.follow(self._events[event])
+        return Halt(validator.end.doubt) if validator.end else self._frontier(tuple(validator.states))
+
+    def _frontier(self, states: tuple[Any, ...]) -> int:
+        return self._frontiers.number(frozenset(states), states)
+
+    def _read_on(self, reading: int, seen: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
+        """What the map remembers after these notes, the events that it gives for them, and those that it holds back."""
+        past, done = self._readings[reading]
+        past = (*past, *map(_named, seen))
+        memory, given, held_back = _paused(self._mapping, past)
+        new, last = (
+            tuple(self._events.number(snapshot(each), each) for each in some) for some in (given[done:], held_back)
+        )
+        return self._readings.number(None if memory is None else (memory, last), (past, len(given))), new, last
+
+
+def _paused(mapping: Map, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
+    """The variables of the map's `read` when it asks for the next note, what it has given until then, and what after."""
+    if not hasattr(mapping, "read"):
+        return (), list(past), []
+    events: list[Event] = []
+    memory: Hashable | None = None
+    given = 0
+
+    def source() -> Iterator[Event]:
+        nonlocal memory, given
+        yield from past
+        given = len(events)
+        yield IDLE
+        frame = inspect.currentframe()
+        askers = takewhile(lambda each: each[0].f_code is not _paused.__code__, walk_stack(frame and frame.f_back))
+        variables = [(asker.f_lasti, sorted(asker.f_locals.items())) for asker, _ in askers]
+        if given:  # or else it may be collecting all notes where no variable shows them
+            memory = snapshot(variables, without=(fed,))
+
+    fed = source()
+    for event in mapping.read(fed):
+        events.append(event)  # noqa: PERF402  # the source counts them meanwhile
+    return memory, events[:given], list(mapping.read(iter(past)))[given:]
+
+
+def _named(note: Note) -> Event:
+    """A note as a map gets it."""
+    _, event = notes(Trace([note]))
+    return event
+
+
+IDLE: Final = _named(Note(0, "n1", "timer", ("",)))
+"""A note that any full trace may have anywhere. It takes the place of the last one in the variables of a loop."""

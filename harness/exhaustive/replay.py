@@ -1,0 +1,103 @@
+"""One schedule, done by living nodes from its first step to its last: nothing is hashed, and nothing remembered."""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from ...histories.event import Event
+from ...histories.evidence import Evidence
+from ...histories.history import History
+from ...histories.trace import Note, Trace
+from ..fences import fenced
+from ..plan import Plan
+from ..simulator.run import Run, digest_of, header_of
+from ..system import System, Variant
+from .actor import Observation, Reaction
+from .actors import actors_of
+from .schedule import Envelope, Move, ScheduledPlan
+
+
+class UntimedWorld:
+    """Nodes, clients, and the messages between them.
+
+    Attributes:
+        actors: by name.
+        flight: what was sent and not delivered.
+        reactions: to the start, and to each step since.
+    """
+
+    def __init__(self, plan: Plan, variant: Variant) -> None:
+        self.actors = {actor.name: actor for actor in actors_of(plan, variant)}
+        self.reactions = [together(actor.start() for actor in self.actors.values())]
+        self.flight = list(self.reactions[0].sent)
+
+    def take(self, move: Move) -> bool:
+        """Take a step; answers whether that is possible."""
+        actor, reaction = self.actors[move.at.partition(".")[0]], None
+        if actor.can(move):
+            reaction = actor.take(move)
+        elif move.do == "deliver" and actor.address == move.at and (envelope := self._delivered(move)):
+            reaction = actor.take(move, envelope.message)
+        self.reactions.append(reaction or Reaction())
+        self.flight += self.reactions[-1].sent
+        return reaction is not None
+
+    def _delivered(self, move: Move) -> Envelope | None:
+        """The message that is meant; where the code has changed, the oldest of its type between the two."""
+        between = [(place, each.delivery()) for place, each in enumerate(self.flight) if each.to == move.at]
+        alike = [
+            (each.body != move.body, place)
+            for place, each in between
+            if (each.peer, each.name) == (move.peer, move.name)
+        ]
+        if not alike:
+            return None
+        _, place = min(alike)
+        return self.flight[place] if move.stays else self.flight.pop(place)
+
+
+def together(reactions: Iterable[Reaction]) -> Reaction:
+    """Several as one."""
+    whole = Reaction()
+    for each in reactions:
+        whole.sent += each.sent
+        whole.seen += each.seen
+        whole.findings += each.findings
+    return whole
+
+
+def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, ...]]:
+    """The run, and the numbers of the steps that were left out since the code no longer has them.
+
+    Raises:
+        UsageError: there is no such variant or mutant, or the system misuses the world.
+        NondeterministicRun: a handler reached out of the world.
+    """
+    variant = system.variant(plan.variant, plan.mutants)
+    plan = replace(plan, settings={**variant.settings, **plan.settings})
+    with fenced(plan, (variant.nodes, variant.client)):
+        world = UntimedWorld(plan, variant)
+        skipped = tuple(number for number, move in enumerate(plan.schedule, 1) if not world.take(move))
+    evidence, whole = evidence_of(plan, [each.seen for each in world.reactions]), together(world.reactions)
+    order = array("q", skipped)
+    run = Run(
+        plan=plan,
+        evidence=evidence,
+        digest=digest_of(order, evidence),
+        order=order,
+        fired={},
+        busy={},
+        findings=tuple(whole.findings),
+        messages=len(whole.sent),
+    )
+    return run, skipped
+
+
+def evidence_of(plan: Plan, steps: Sequence[Sequence[Observation]]) -> Evidence:
+    """What checkers see of these steps. Events have no time; that of a note is the number of its step."""
+    events = [each for step in steps for each in step if isinstance(each, Event)]
+    notes = [replace(each, time=number) for number, step in enumerate(steps) for each in step if isinstance(each, Note)]
+    return Evidence(History.of_events(events, header=header_of(plan)), Trace(notes, nodes=plan.node_ids))
