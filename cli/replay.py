@@ -15,6 +15,11 @@ from .status import Status, gravest, status_of
 from .stress import stress
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from rich.console import RenderableType
+
+    from ..claims.registry import Registry
     from ..claims.verification import Replayed
 
 
@@ -35,10 +40,8 @@ def replay(
     Exit status: 1 when it refutes, whatever the variant; 0 when the failure no longer occurs; 2 when the run is another one
     although the code is the same.
     """
-    from ..claims import verification
     from ..harness.campaigns.store import Store
     from ..harness.plan import module_of
-    from ..reports.answers import replay_answer
 
     if not plan.exists() and plan.suffix != ".json":
         plan = _plan_of(Store(store).find(str(plan)))
@@ -50,8 +53,8 @@ def replay(
         return replay_live(face, plan, store)
     with face.progress(f"replaying {plan}"):
         registry = registry_of(modules or filter(None, [module_of(plan)]))
-        replayed = verification.replay(plan, registry, Store(store))
-    face.show(lambda: replay_answer(replayed))
+        replayed, answer = _replayed(plan, registry, store)
+    face.show(answer)
     face.tell(
         {
             "plan": str(plan.absolute()),
@@ -69,6 +72,22 @@ def replay(
         "The code has not changed: does the system look at a clock, or roll dice of its own?"
     )
     return gravest([judged, Status.MISUSE])
+
+
+def _replayed(plan: Path, registry: Registry, store: Path) -> tuple[Replayed, Callable[[], RenderableType]]:
+    """What a plan comes to in the world that it is meant for, and what draws that."""
+    from ..claims import verification
+    from ..claims.exhaustive.counterexample import replay_schedule
+    from ..harness.campaigns.store import Store
+    from ..harness.exhaustive.schedule import has_schedule
+    from ..reports.answers import replay_answer
+    from ..reports.schedules import schedule_answer
+
+    if has_schedule(plan):
+        replayed, skipped = replay_schedule(plan, registry)
+        return replayed, lambda: schedule_answer(replayed, skipped)
+    replayed = verification.replay(plan, registry, Store(store))
+    return replayed, lambda: replay_answer(replayed)
 
 
 def _plan_of(folder: Path) -> Path:

@@ -39,6 +39,8 @@ def verify(
     The exit status concerns reference systems only: a refuted claim about the guide's code is a finding, not a failure.
     """
     from ..claims import verification
+    from ..claims.exhaustive.kept import with_kept
+    from ..harness.campaigns.store import Store
     from ..reports.answers import verify_answer
     from ..reports.overview import overview
     from ..reports.words import whole
@@ -52,6 +54,7 @@ def verify(
             results, status = verification.verify(registry.select(names or ()), registry, told, variants), None
         except verification.Interrupted as stopped:
             results, status = stopped.results, Status.INTERRUPTED
+    results = with_kept(results, registry, Store(options.store))
     face.show(lambda: verify_answer(results))
     if options.details:
         face.show(lambda: overview(results))

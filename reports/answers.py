@@ -15,6 +15,7 @@ from ..checkers.verdict import Refuted
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..claims.verification import Replayed
 from ..harness.modules import as_typed
+from .exhaustive import searched_claims
 from .findings import by_reason, by_telling, doubts, failures, other_code, telling, words_of_claim, words_of_finding
 from .timeline import Timeline
 from .words import SIGNS, STYLES, Headed, counted, indented, plain, subject, tally, to_type, verdict_word
@@ -55,6 +56,7 @@ def verify_answer(results: Sequence[ClaimResult]) -> RenderableType:
         _summary(references, results),
         *_failed(failures(results)),
         *_doubtful(doubts(results)),
+        *searched_claims(results),
         Text(),
         _chapters(results),
     ]
@@ -123,11 +125,16 @@ def _head(row: ClaimResult, found: SystemResult) -> Headed:
     return Headed(_named_verdict(row), ", ".join(filter(None, (f"about {_subject(found)}", where))))
 
 
-def _story(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
-    lines = [line for piece in row.story for line in piece.split("\n")]
+def story_lines(story: Sequence[str]) -> list[str]:
+    """As much of a story as is told."""
+    lines = [line for piece in story for line in piece.split("\n")]
     if len(lines) > STORY_LINES:
         lines = [*lines[: STORY_LINES - 2], f"  ... and {len(lines) - STORY_LINES + 1} lines more", lines[-1]]
-    if lines:
+    return lines
+
+
+def _story(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
+    if lines := story_lines(row.story):
         yield indented(lines)
     if replay := _replayed(row):
         sizes = ((row.plan_operations, "operation"), (row.plan_faults, "fault"))
@@ -148,7 +155,7 @@ def _ways(row: ClaimResult) -> Iterator[RenderableType]:
 def _more(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     """The other claims that failed, by their names."""
     if rows:
-        yield Text(f"{counted(len(rows), 'more claim')} refuted: {_named(map(_with_times, rows))}")
+        yield Text(f"{counted(len(rows), 'more claim')} refuted: {some_names(map(_with_times, rows))}")
 
 
 def _with_times(row: ClaimResult) -> str:
@@ -156,7 +163,8 @@ def _with_times(row: ClaimResult) -> str:
     return f"{row.id} ({counted(times, 'run')})" if times > 1 else row.id
 
 
-def _named(names: Iterable[str], most: int = NAMED_MAX) -> str:
+def some_names(names: Iterable[str], most: int = NAMED_MAX) -> str:
+    """The first of them, and how many more there are."""
     every = list(dict.fromkeys(names))
     left = len(every) - most
     return ", ".join(every[:most]) + (f", and {left} more" if left > 0 else "")
@@ -165,7 +173,7 @@ def _named(names: Iterable[str], most: int = NAMED_MAX) -> str:
 def _reasons(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     """Why nobody knows, each reason once."""
     for reason, some in list(by_reason(rows).items())[:NAMED_MAX]:
-        yield indented([f"{_named(row.id for row in some)}: {reason}"])
+        yield indented([f"{some_names(row.id for row in some)}: {reason}"])
 
 
 def _summary(references: Sequence[ClaimResult], results: Sequence[ClaimResult]) -> Text:
@@ -193,7 +201,7 @@ def _doubtful(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[
     """What nobody knows about references, and why."""
     for reason, rows in reasons[:REASONS_MAX]:
         sign = (SIGNS["undecided"], STYLES["undecided"])
-        yield Text.assemble(sign, f" {_named((row.id for row in rows), REFERENCES_NAMED)}: {plain(reason)}")
+        yield Text.assemble(sign, f" {some_names((row.id for row in rows), REFERENCES_NAMED)}: {plain(reason)}")
     if left := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
         yield Text(f"  {counted(left, 'more claim')} undecided for other reasons; --details names them", style="dim")
 

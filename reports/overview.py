@@ -11,8 +11,9 @@ from rich.table import Table
 from rich.text import Text
 
 from ..claims.results import ClaimResult
+from .exhaustive import with_bounds
 from .tables import claims_table, summary
-from .words import SIGNS, STYLES, listed, to_type, whole_ms
+from .words import SIGNS, STYLES, indented, listed, to_type, whole_ms
 
 STORIES_MAX: Final = 12
 """So many rows are told with their stories; of more there is a table, and each story comes with its replay."""
@@ -48,6 +49,8 @@ class Overview:
         if measured:
             yield _times(measured, width)
             yield Text()
+        if searched := [f"{row.id} {row.variant}: {line}" for row in self.results for line in with_bounds(row)]:
+            yield from (Text("in all schedules of a scope", style="bold underline"), indented(searched), Text())
         for verdict, heading in (("refuted", "refuted, and replayed by"), ("undecided", "undecided, because")):
             found = [row for row in self.results if row.verdict == verdict]
             if found:

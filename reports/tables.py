@@ -15,6 +15,7 @@ from rich.text import Text
 from ..claims.results import ClaimResult, FailureResult, GroupResult
 from ..harness.campaigns.store import StoredRun
 from ..harness.modules import as_typed
+from .exhaustive import with_bounds
 from .rows import Rows
 from .words import built, counted, indented, listed, plain, tally, to_type, verdict_word, whole_ms
 
@@ -51,6 +52,8 @@ def claim_row(row: ClaimResult, widths: tuple[int, int] = (0, 0)) -> RenderableT
 
 def _below(row: ClaimResult) -> list[RenderableType]:
     told: list[RenderableType] = []
+    if searched := with_bounds(row):
+        told.append(indented(searched))
     if row.story:
         told.append(indented(row.story))
     if row.reason and row.verdict == "undecided":

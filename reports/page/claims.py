@@ -7,6 +7,7 @@ from itertools import groupby
 from typing import Any, Final
 
 from ...claims.results import ClaimResult
+from ..exhaustive import with_bounds
 from ..words import counted, listed, whole_ms
 
 HEADINGS: Final = {"cap": "CAP"}
@@ -77,6 +78,7 @@ def _told(row: ClaimResult) -> str:
 
 def _more(row: ClaimResult) -> list[str]:
     told = [] if row.history else list(row.story)
+    told += with_bounds(row)
     told += [counted(row.operations, "operation")] if row.operations else []
     told += [f"faults that fired: {listed(row.faults)}"] if row.faults else []
     if row.mutants_killed is not None:

@@ -1,0 +1,1 @@
+"""Claims put to the test in every schedule of a small scope, and the results that are kept of it."""

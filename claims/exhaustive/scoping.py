@@ -1,0 +1,213 @@
+"""From a scope and what a user asks for to what is searched: claims, bounds, and a plan that has no steps yet."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from itertools import chain, zip_longest
+from typing import Final
+
+from msgspec.structs import asdict, replace
+
+from ...harness.exhaustive.observers import is_understood
+from ...harness.exhaustive.schedule import ANY_NODE, ScheduleBounds, ScheduledPlan
+from ...harness.modules import as_typed, import_origin
+from ...harness.plan import PlannedOperation
+from ...harness.swarm import generate_plan, kinds_within
+from ...harness.system import System
+from ...histories.errors import UsageError, no_such
+from ...histories.values import freeze, identity
+from ...impl.node import Invocation
+from ..claim import Claim, Trials
+from ..registry import Registry
+from .scope import Scope
+from .shipped import SCOPES
+
+DRAWN: Final = {"clients": 2, "operations": 2}
+"""How much is taken from the workload, where a scope names no operations."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Scoped:
+    """What is searched.
+
+    Attributes:
+        system, origin: with the module that has it.
+        scope: its name.
+        plan: nodes, operations and settings.
+        bounds: of each schedule.
+        claims: that look on.
+        left_out: the ids of all other claims about the variant.
+    """
+
+    system: System
+    origin: str
+    scope: str
+    plan: ScheduledPlan
+    bounds: ScheduleBounds
+    claims: tuple[Claim, ...]
+    left_out: tuple[str, ...]
+
+    @property
+    def all_bounds(self) -> dict[str, int]:
+        """Those of the plan and those of its schedules, by name."""
+        operations = self.plan.operations
+        sizes = {
+            "nodes": self.plan.nodes,
+            "clients": len({each.client for each in operations}),
+            "operations": len(operations),
+        }
+        return sizes | {name: bound for name, bound in asdict(self.bounds).items() if bound is not None}
+
+
+def scopes_of(system: str, registry: Registry) -> dict[str, Scope]:
+    """By name, the default first; every system has `small`, with operations from its workload.
+
+    Raises:
+        UsageError: the system's module exports something else as SCOPES.
+    """
+    origin = registry.origin_of(system)
+    scopes = getattr(import_origin(origin), "SCOPES", None) or SCOPES.get(system, ())
+    if not isinstance(scopes, Sequence) or not all(isinstance(each, Scope) for each in scopes):
+        raise UsageError(f"{as_typed(origin)}: SCOPES should be a tuple of upheld.Scope")
+    found = {each.name: each for each in scopes}
+    found.setdefault("small", Scope(name="small"))
+    return found
+
+
+def claims_about(system: str, variant: str, registry: Registry) -> dict[str, Claim]:
+    """By id, those of its scopes included."""
+    own = [each for scope in scopes_of(system, registry).values() for each in scope.claims if isinstance(each, Claim)]
+    return {each.id: each for each in (*registry.claims_of(system), *own) if registry.is_about(each, variant)}
+
+
+def trials_of(claim: Claim) -> Trials:
+    """How a claim is judged.
+
+    Raises:
+        UsageError: no schedule could refute it.
+    """
+    if claim.kind != "always" or not isinstance(claim.by, Trials):
+        raise UsageError(f"{claim.id} is no `always` claim about runs, so no schedule refutes it; use `upheld verify`")
+    return claim.by
+
+
+def chosen_claims(names: Sequence[str], known: Mapping[str, Claim], of: str) -> tuple[Claim, ...]:
+    """The claims with these ids; without any, all that can be judged without time in the same runs as most of them.
+
+    Raises:
+        UsageError: there is no such claim, or none at all.
+    """
+    for name in names:
+        if name not in known:
+            raise no_such("claim", name, known, of=of)
+    if names:
+        return tuple(known[name] for name in dict.fromkeys(names))
+    groups: dict[str, list[Claim]] = {}
+    for claim in known.values():
+        if claim.kind == "always" and isinstance(by := claim.by, Trials) and is_understood(by.judge):
+            groups.setdefault(f"{_setup(by)} {by.faults}", []).append(claim)
+    if not groups:
+        raise UsageError(
+            f"{of} has no `always` claim that is known to need no time; name one with --claim, or use `upheld run`"
+        )
+    largest = max(groups.values(), key=len)
+    return tuple(largest)
+
+
+def _setup(by: Trials) -> str:
+    return repr((by.workload, sorted(by.settings.items()), by.nodes))
+
+
+def scoped(
+    asked: ScheduledPlan, registry: Registry, scope_name: str | None = None, bounds: Mapping[str, int] | None = None
+) -> Scoped:
+    """What is searched for a plan that names a system, and perhaps its variant, mutants, claims, seed and fences.
+
+    Raises:
+        UsageError: a name means nothing, or the bounds do not fit the scope.
+    """
+    system = registry.system(asked.system)
+    variant, scopes = system.variant(asked.variant, asked.mutants), scopes_of(system.name, registry)
+    if variant.front == "one":
+        raise UsageError(f"the clients of {system.name} share one front, which only `upheld run` can give them")
+    if scope_name is not None and scope_name not in scopes:
+        raise no_such("scope", scope_name, scopes, of=system.name)
+    scope, known = scopes[scope_name or next(iter(scopes))], claims_about(system.name, asked.variant, registry)
+    usual = [registry.claim(each) if isinstance(each, str) else each for each in scope.claims]
+    names = asked.claims or [each.id for each in usual if each.id in known]
+    claims = chosen_claims(names, known, f"{system.name} {asked.variant}")
+    trials = [trials_of(claim) for claim in claims]
+    if len(set(map(_setup, trials))) > 1:
+        raise UsageError(
+            f"{', '.join(names)} differ in workload, settings or nodes; name them one at a time with --claim"
+        )
+    by, budget = trials[0], system.budget
+    told = _checked({**scope.bounds, **(bounds or {})}, scope)
+    nodes = told.pop("nodes", by.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
+    is_crashed = all("crash" in kinds_within(budget, variant, each.faults, beyond_budget=False) for each in trials)
+    told.setdefault(
+        "crashes", int(is_crashed and {"none": False, "minority": nodes > 2, "all": True}[budget.crashed_max])
+    )
+    plan = replace(
+        asked,
+        system=system.name,
+        claims=tuple(claim.id for claim in claims),
+        workload=by.workload,
+        nodes=nodes,
+        settings={**variant.settings, **by.settings, **scope.settings},
+    )
+    sizes = {name: told.pop(name, size) for name, size in DRAWN.items()}
+    operations = _drawn(system, plan, **sizes) if scope.clients is None else _named(scope, plan)
+    return Scoped(
+        system=system,
+        origin=registry.origin_of(system.name),
+        scope=scope.name,
+        plan=replace(plan, operations=operations),
+        bounds=ScheduleBounds(**told),
+        claims=claims,
+        left_out=tuple(name for name in known if name not in plan.claims),
+    )
+
+
+def _checked(bounds: dict[str, int], scope: Scope) -> dict[str, int]:
+    known = ("nodes", *DRAWN, *ScheduleBounds.__struct_fields__)
+    for name, bound in bounds.items():
+        if name not in known:
+            raise no_such("bound", name, known)
+        least = int(name in {"nodes", "clients"})
+        if type(bound) is not int or bound < least:
+            raise UsageError(f"the bound on {name} is {bound!r}; give a whole number, {least} or more")
+        if name in DRAWN and scope.clients is not None:
+            raise UsageError(f"the scope {scope.name} names its own {name}; to have them drawn, say --scope small")
+    return bounds
+
+
+def _named(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
+    found = []
+    for client, invocations in enumerate(scope.clients or ()):
+        if not isinstance(invocations, Sequence) or not all(isinstance(each, Invocation) for each in invocations):
+            raise UsageError(f"the scope {scope.name} should have a list of upheld.Invocation for each client")
+        for each in invocations:
+            if each.node not in {"", ANY_NODE, *plan.node_ids}:
+                raise UsageError(f"the scope {scope.name} has an operation at {each.node}; raise the bound on nodes")
+            found.append(PlannedOperation(client, 0, each.action, freeze(each.key), freeze(each.argument), each.node))
+    return tuple(found)
+
+
+def _drawn(system: System, plan: ScheduledPlan, *, clients: int, operations: int) -> tuple[PlannedOperation, ...]:
+    """Operations of the workload that are likely to meet: on its busiest key, reads and writes in turn, at any node."""
+    about = {name: getattr(plan, name) for name in ("variant", "workload", "seed", "nodes", "settings")}
+    drawn = generate_plan(system, **about).operations
+    keys = Counter(identity(freeze(each.key)) for each in drawn)
+    ranks = {key: rank for rank, (key, _) in enumerate(keys.most_common())}
+    actions = Counter(each.action for each in drawn)
+    ranked = sorted(drawn, key=lambda each: (ranks[identity(freeze(each.key))], -actions[each.action]))
+    reads, writes = ([each for each in ranked if (each.argument is None) is is_read] for is_read in (True, False))
+    mixed = [each for each in chain.from_iterable(zip_longest(reads, writes)) if each is not None][:operations]
+    homes = plan.node_ids if system.clients_pinned else (ANY_NODE,)
+    return tuple(
+        replace(each, client=place % clients, at_ns=0, node=homes[place % clients % len(homes)])
+        for place, each in enumerate(mixed)
+    )
