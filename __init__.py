@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from .checkers.linearizability import Linearizable
     from .checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, on_history, on_trace
     from .claims.claim import Claim, Derived, Examination, Trials
+    from .claims.exhaustive.scope import Scope
     from .harness.plan import Fault, Plan
     from .harness.servers.node import Server
     from .harness.servers.starting import cluster
@@ -84,6 +85,7 @@ __all__ = [
     "Reply",
     "Request",
     "Run",
+    "Scope",
     "SequentialClient",
     "SequentialNode",
     "Server",
@@ -124,6 +126,7 @@ _HOMES = {
     "harness.plan": ("Fault", "Plan"),
     "harness.servers.node": ("Server",),
     "harness.servers.starting": ("cluster",),
+    "claims.exhaustive.scope": ("Scope",),
     "harness.threads": ("Stressed", "exercise", "stress"),
     "harness.swarm": ("generate_plan",),
     "harness.system": ("Budget", "Experiment", "System", "Variant"),

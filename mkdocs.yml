@@ -41,6 +41,7 @@ nav:
       - story.md
       - stress.md
       - servers.md
+      - exhaust.md
       - protocols.md
       - logs.md
       - generate.md

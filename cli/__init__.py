@@ -20,6 +20,7 @@ from .check import check
 from .convert import convert
 from .epilogs import epilog
 from .examples import examples
+from .exhaust import exhaust
 from .explain import explain
 from .face import command, complain
 from .generate import generate
@@ -50,6 +51,7 @@ BROKEN: Final = 70
 for name, function in (
     ("verify", verify),
     ("run", run),
+    ("exhaust", exhaust),
     ("replay", replay),
     ("check", check),
     ("stress", stress),

@@ -15,6 +15,10 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld run raft-kv --mutant votes-twice": "break Raft",
         "upheld run raft-kv --faults crash,loss --runs 20": "faults of your choice",
     },
+    "exhaust": {
+        "upheld exhaust raft-kv --mutant votes-twice": "its shortest failure",
+        "upheld exhaust my_system.py --bounds timers=0": "your own, from a file",
+    },
     "replay": {"upheld replay runs/latest/plan.json": "the newest failure once more"},
     "check": {
         "upheld check history.jsonl": "one history",

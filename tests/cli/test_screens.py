@@ -58,6 +58,8 @@ SCREENS = {
     "report": "report latest",
     "run-refuted": RUN,
     "run-upheld": "run lamp.py --claim lamp.linearizable --runs 3",
+    "exhaust-refuted": "exhaust transactions --mutant aborts-while-prepared",
+    "exhaust-upheld": "exhaust lamp.py --claim lamp.linearizable",
     "verify-refuted": "verify square.py",
     "verify-upheld": "verify round.py",
     "replay-refuted": "replay latest",
