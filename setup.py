@@ -1,4 +1,4 @@
-"""How upheld is packed: a wheel without the native core runs anywhere, and is named so."""
+"""How upheld is packed: a wheel without native code runs anywhere, and is named so."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ class Wheel(bdist_wheel):
 
     def get_tag(self) -> tuple[str, str, str]:
         """The versions of Python, its interface and the machine that it is for."""
-        core = [path for path in Path(self.bdist_dir).rglob("_core.*") if path.suffix != ".pyi"]
-        return super().get_tag() if core else ("py3", "none", "any")
+        native = [path for path in Path(self.bdist_dir).rglob("*") if path.suffix in {".so", ".pyd"}]
+        return super().get_tag() if native else ("py3", "none", "any")
 
 
 setup(cmdclass={"bdist_wheel": Wheel, "build_py": Modules})
