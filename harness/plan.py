@@ -28,6 +28,8 @@ ok operation on the same key that had one (neither null nor a truth value, which
 Fences: TypeAlias = Literal["strict", "virtual"]
 """What happens when code reaches for a clock or dice of its own: it ends the run, or it is answered (`harness.fences`)."""
 
+Timing: TypeAlias = Literal["says", "preload", "kernel", "real"]
+
 
 class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a client is to do.
@@ -169,6 +171,25 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     source: str = ""
 
 
+class Program(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What runs on each machine, where that is a child process (`harness.programs`).
+
+    Attributes:
+        command: as it was typed, in words.
+        time: how its time passes: it `says` when it is done, the `preload` library governs it, the `kernel` is asked
+            whether it waits, or it runs in `real` time.
+        home: where the command was typed; in a file, as seen from the folder of that file.
+        patience_s: how long it may take to start, or to handle one input, by the real clock.
+        events_max: after so many events the run is cut off.
+    """
+
+    command: tuple[str, ...]
+    time: Timing
+    home: str = "."
+    patience_s: float = 30.0
+    events_max: int = 5_000_000
+
+
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """One run, from outside.
 
@@ -177,7 +198,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         claims: the claims that a replay checks; none means all of the system's.
         workload, profile: where operations and faults came from; a replay does not need them.
         seed: of all luck inside the run.
-        nodes: how many; they are called n1, n2, ...
+        nodes: how many; they are called n1, n2, ...; programs n0, n1, ..., as Maelstrom calls them.
         front: whether an object in front of the machines is shared (`one`) or belongs to each client.
         client_timeout_ns: after this an operation ends `info`, and its client is replaced.
         settings: the system's parameters.
@@ -187,6 +208,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         fences: what happens when code reaches for a clock or dice of its own.
         module: the module that has the system: a dotted name, or a file as seen from the folder of the plan; "" for one that
             upheld finds by its name.
+        program: what runs on each machine; None: nodes in Python.
     """
 
     upheld: int = 1
@@ -212,11 +234,13 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     fences: Fences = "strict"
     expect: Expectation = Expectation()
     module: str = ""
+    program: Program | None = None
 
     @property
     def node_ids(self) -> tuple[str, ...]:
-        """n1, n2, ..."""
-        return tuple(f"n{number}" for number in range(1, self.nodes + 1))
+        """n1, n2, ...; of programs n0, n1, ..."""
+        first = 0 if self.program else 1
+        return tuple(f"n{number}" for number in range(first, first + self.nodes))
 
     @property
     def size(self) -> tuple[int, int]:
@@ -227,11 +251,13 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 def write_plan(plan: Plan) -> bytes:
     """The plan as canonical JSON, one line to each operation and fault, so that two plans can be compared by eye.
 
-    Strict fences are not mentioned.
+    Strict fences are not mentioned, nor that there is no program.
     """
     told: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
         del told["fences"]
+    if plan.program is None:
+        del told["program"]
     lines = []
     for name, value in told.items():
         if isinstance(value, list) and name in {"operations", "faults"} and value:

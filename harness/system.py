@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, Literal, Protocol, TypeAlias
 
@@ -11,7 +12,7 @@ import msgspec
 from ..histories.errors import UsageError, no_such
 from ..impl.node import Client, Context, Dice, Invocation, Node
 from ..specs.model import Model
-from .plan import PlannedOperation
+from .plan import Plan, PlannedOperation
 
 NodeFactory: TypeAlias = Callable[[Context], Node]
 ClientFactory: TypeAlias = Callable[[Context], Client]
@@ -57,6 +58,26 @@ class Workload(Protocol):
         ...
 
 
+class Host(Protocol):
+    """Keeps what nodes have outside of the simulator, processes and folders, and is told what happens to their machines."""
+
+    def running(self, plan: Plan, now: Callable[[], int]) -> AbstractContextManager[None]:
+        """Lasts as long as a run, whose virtual time `now` tells; nothing of it is left afterwards."""
+        ...
+
+    def crash(self, node: str) -> None:
+        """Its life has ended."""
+        ...
+
+    def pause(self, node: str, *, is_paused: bool) -> None:
+        """It stands still, or goes on."""
+        ...
+
+    def wipe(self, node: str) -> None:
+        """It has lost its disk."""
+        ...
+
+
 AS_STATED: Final = "as-stated"
 """The variant of statements that no implementation can satisfy. It is the reference that they are held against."""
 
@@ -80,6 +101,9 @@ class Variant:
         operator: makes the client that changes who is a member: it understands the actions `join` and `leave`, whose
             argument is a node, and completes `ok` when the change has happened (or had already). None: the members are
             fixed, and faults that need another set of them are beyond the system.
+        services: by their addresses, who else answers messages; they have no disk, and are never down or cut off.
+        host: of nodes that are processes.
+        drops_late: whether an operation is left out that is planned before the final phase and has not begun by the quiet.
     """
 
     nodes: NodeFactory
@@ -92,6 +116,9 @@ class Variant:
     front: Literal["one", "per_client", "both"] = "per_client"
     runs: int = 60
     operator: ClientFactory | None = None
+    services: Mapping[str, NodeFactory] = field(default_factory=dict)
+    host: Host | None = None
+    drops_late: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -55,6 +55,7 @@ class Caller(Session):
         self._front, self._operations, self._clients, self._finished = front, deque(operations), clients, finished
         self._open: OpenOperation | None = None
         self._deadline = 0
+        self._drops_late = network.kernel.variant.drops_late
         self._watched = False
         self._observed: dict[Any, Value] = {}
         self.life: ClientLife | Visitor = self._born()
@@ -83,6 +84,13 @@ class Caller(Session):
     def _begin(self, _: None, __: None) -> None:
         kernel = self._kernel
         planned = self._operations.popleft()
+        if (
+            self._drops_late
+            and planned.at_ns < kernel.plan.phases.final_ns
+            and kernel.now > kernel.plan.phases.quiet_ns
+        ):
+            self._go_on()
+            return
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
         self._open = OpenOperation(planned.action, key, kernel.in_force > 0)

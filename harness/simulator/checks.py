@@ -46,13 +46,13 @@ def check_plan(plan: Plan, system: System) -> None:
             raise UsageError(f"an operation of client {operation.client} at {operation.at_ns} ns: neither is negative")
     for fault in plan.faults:
         _check_fault(plan, fault)
-    _check_links(plan)
+    _check_links(plan, tuple(system.variant(plan.variant).services))
     _check_newcomers(plan, system)
 
 
-def _check_links(plan: Plan) -> None:
+def _check_links(plan: Plan, services: Sequence[str]) -> None:
     """Links lie between nodes and clients; messages are counted from 1 by address, which a client's later lives change."""
-    known = _names(plan)
+    known = (*_names(plan), *services)
     for name, link in plan.links.items():
         ends = name.split(">")
         if name != "*" and (len(ends) != 2 or not all(end in known or STATION.fullmatch(end) for end in ends)):

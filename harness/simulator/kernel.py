@@ -79,8 +79,9 @@ class Kernel:
     def run(self) -> None:
         """Let everything happen, until somebody stops the run."""
         told = self.order.append
+        events_max = self.plan.program.events_max if self.plan.program else EVENTS_MAX
         try:
-            for time, sequence, step, a, b in map(heappop, repeat(self.agenda, EVENTS_MAX)):
+            for time, sequence, step, a, b in map(heappop, repeat(self.agenda, events_max)):
                 self.now = time
                 told(time)
                 told(sequence)
@@ -88,7 +89,7 @@ class Kernel:
         except Over:
             return
         self.findings.append(
-            f"the run was cut off at {self.now} ns, after {EVENTS_MAX} events: do messages breed messages?"
+            f"the run was cut off at {self.now} ns, after {events_max} events: do messages breed messages?"
         )
 
     def stop(self) -> None:

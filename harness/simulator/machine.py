@@ -59,7 +59,7 @@ class Machine(Station):
         self.at_start: list[Hook] = []
         self.gone = False
         self.down_by = ""
-        self._network, self._tallies = network, tallies
+        self._network, self._tallies, self._host = network, tallies, kernel.variant.host
         self._changes: list[DiskChange] = []
         self._pauses = 0
         self._tears = Luck(stream(plan.seed, "torn", name))
@@ -108,6 +108,8 @@ class Machine(Station):
         if not self.life.alive:
             return False
         self.life.end()
+        if self._host:
+            self._host.crash(self.name)
         if not self.torn:
             self.disk.crash()
         elif self.disk.tear(self._tears):
@@ -150,10 +152,14 @@ class Machine(Station):
         """Handle nothing, in this life or the next, until that is undone."""
         self._pauses += 1
         self.life.hold()
+        if self._host:
+            self._host.pause(self.name, is_paused=True)
         return self._resume
 
     def _resume(self) -> None:
         self._pauses -= 1
+        if self._host:
+            self._host.pause(self.name, is_paused=self._pauses > 0)
         self.life.release("pause")
 
     def tear(self) -> Undo:
@@ -207,6 +213,8 @@ class Machine(Station):
     def wipe(self) -> None:
         """Put an empty disk in the place of this one; the node must be down."""
         self.disk = self._empty_disk()
+        if self._host:
+            self._host.wipe(self.name)
 
     def roll_back(self, to_ns: int) -> None:
         """Let the disk be again as it was then; the node must be down, and the plan have rollbacks."""

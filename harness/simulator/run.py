@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from array import array
 from collections.abc import Callable, Mapping
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from hashlib import blake2b
 from itertools import groupby
@@ -30,6 +31,7 @@ from .faults import ACTIONS
 from .front import Front
 from .kernel import Kernel
 from .nemesis import Nemesis
+from .service import ServiceLife
 
 
 class World:
@@ -43,6 +45,8 @@ class World:
         self.cluster = Cluster(kernel)
         self._kernel, network = kernel, self.cluster.network
         self._nemesis = Nemesis(self.cluster, ACTIONS)
+        for address, factory in kernel.variant.services.items():
+            network.join(ServiceLife(network, address, factory))
         front = Front(network) if kernel.plan.front == "one" else None
         in_order = sorted(kernel.plan.operations, key=attrgetter("client", "at_ns"))
         clients = in_order[-1].client + 1 if in_order else 0
@@ -147,7 +151,8 @@ def run_plan(
         events = HistoryBuilder() if history is None else history
         kernel = Kernel(plan, variant, full=trace == "full", watch=watch, history=events)
         world = World(kernel)
-        world.run()
+        with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
+            world.run()
     header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
     evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids))
     return Run(

@@ -1,0 +1,1 @@
+"""Child processes that speak Maelstrom's protocol, as nodes of the simulator."""

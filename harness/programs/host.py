@@ -1,0 +1,134 @@
+"""The processes and folders of a run: a crash is SIGKILL, a restart is a new process, and a wipe empties a folder."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import shutil
+import signal
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory, TemporaryFile
+from typing import IO, Any, Final
+
+from ...histories.errors import UsageError
+from ...impl.node import Context
+from ..faults import clocks, disks
+from ..plan import Plan, Program
+from .child import Launch
+from .command import resolved
+from .governor import Governor, Saying
+from .node import ProgramNode
+from .observed import Observed
+from .preloaded import Preloaded
+from .real_time import Pace, Paced
+
+VIRTUAL: Final[Mapping[str, type[Governor]]] = {"says": Saying, "preload": Preloaded, "kernel": Observed}
+
+
+class Programs:
+    """Hosts the program of a plan, one run after another (see `system.Host`).
+
+    Args:
+        greetings: the requests that a node gets after `init`, whenever it starts.
+        takes_offer: whether a run ends with `Ungoverned` when its program turns out to say when it is done.
+
+    Attributes:
+        starts: how many processes there have been.
+        logs: what each node of the last run wrote to its standard error.
+    """
+
+    def __init__(
+        self, greetings: Callable[[Context], Iterable[Mapping[str, Any]]], *, takes_offer: bool = False
+    ) -> None:
+        self._takes_offer = takes_offer
+        self.starts = 0
+        self.logs: dict[str, bytes] = {}
+        self._greetings = greetings
+        self._governors: dict[str, Governor] = {}
+        self._files: dict[str, IO[bytes]] = {}
+
+    @contextmanager
+    def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:
+        """Lasts as long as a run.
+
+        Raises:
+            UsageError: there is no such program, or the plan has a fault that cannot be done to it.
+        """
+        self._program = _program_of(plan)
+        self._command, self._pace = resolved(self._program), Pace(now)
+        with ExitStack() as stack:
+            self._root = Path(stack.enter_context(TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True)))
+            if self._program.time != "real":
+                stack.enter_context(_on_one_processor())
+            self.logs = {}
+            for node in plan.node_ids:
+                self._files[node] = stack.enter_context(TemporaryFile("a+b"))
+                stack.callback(self._keep_log, node)
+                stack.callback(self.crash, node)
+            yield
+
+    def node(self, context: Context) -> ProgramNode:
+        """A new life; its process starts when it does."""
+        program, folder = self._program, self._root / context.id
+        folder.mkdir(exist_ok=True)
+        takes_offer = self._takes_offer and program.time != "says"
+        governor = self._governors[context.id] = (
+            Paced(context.clock, program.patience_s, self._pace, takes_offer=takes_offer)
+            if program.time == "real"
+            else VIRTUAL[program.time](context.clock, program.patience_s, takes_offer=takes_offer)
+        )
+        self.starts += 1
+        launch = Launch(
+            command=self._command, folder=folder, log=self._files[context.id], seed=context.dice.below(2**53)
+        )
+        return ProgramNode(context, governor, launch, self._greetings(context))
+
+    def crash(self, node: str) -> None:
+        """Kill its process."""
+        if governor := self._governors.pop(node, None):
+            governor.child.end()
+
+    def pause(self, node: str, *, is_paused: bool) -> None:
+        """Stop its process, or let it go on; in virtual time it stands still anyway."""
+        if self._program.time == "real" and node in self._governors:
+            self._pace.keep()
+            self._governors[node].child.signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
+
+    def wipe(self, node: str) -> None:
+        """Remove its folder."""
+        shutil.rmtree(self._root / node, ignore_errors=True)
+
+    def _keep_log(self, node: str) -> None:
+        self._files[node].seek(0)
+        self.logs[node] = self._files[node].read()
+
+
+def _program_of(plan: Plan) -> Program:
+    if plan.program is None:
+        raise UsageError("the plan names no program")
+    kinds = {fault.fault for fault in plan.faults}
+    if beyond := kinds & {"rollback", *(kind.name for kind in disks.KINDS)}:
+        raise UsageError(f"{min(beyond)} cannot be done to a program: its disk is a folder, which only a wipe changes")
+    has_clock = VIRTUAL.get(plan.program.time, Paced).has_clock
+    if not has_clock and (plan.clocks or kinds & {kind.name for kind in clocks.KINDS}):
+        raise UsageError(
+            f"with the time {plan.program.time!r} a program reads the real clock, which no plan can put off"
+        )
+    return plan.program
+
+
+@contextmanager
+def _on_one_processor() -> Iterator[None]:
+    """One runs at a time anyway. Handing over is quicker so, and programs count as many processors on every machine."""
+    if sys.platform != "linux":
+        yield
+        return
+    before = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {ctypes.CDLL(None).sched_getcpu()} & before or before)
+    try:
+        yield
+    finally:
+        os.sched_setaffinity(0, before)

@@ -1,0 +1,112 @@
+"""A program as a node: messages become its input, its output becomes messages, and its waits become a timer."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any, Final
+
+from ...impl.node import SECOND, Context, Message, NodeId, Outbox
+from .child import Launch
+from .governor import Governor
+from .protocol import Body, Misbehaviour, body_of, quoted
+
+GREETER: Final = "c00"
+"""The client that sends `init`; no other has this address."""
+
+GREETING_NS: Final = 10 * SECOND
+"""So long Maelstrom waits for `init_ok`."""
+
+
+class ProgramNode:
+    """One life of a program. Clients are let in when it has answered `init`, and whatever else it is told first."""
+
+    def __init__(
+        self, context: Context, governor: Governor, launch: Launch, greetings: Iterable[Mapping[str, Any]]
+    ) -> None:
+        self._id, self._governor, self._launch = context.id, governor, launch
+        self._greetings = deque([{"type": "init", "node_id": context.id, "node_ids": context.peers}, *greetings])
+        self._greeted = 0
+        self._early: list[tuple[NodeId, Body]] = []
+
+    def on_start(self, out: Outbox, /) -> None:
+        """Start the process."""
+        with self._watched(out):
+            self._governor.start(self._launch)
+            self._greet(out)
+
+    def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
+        """Let it read the message."""
+        assert isinstance(message, Body)
+        if self._greetings and sender.startswith("c"):
+            self._early.append((sender, message))
+            return
+        with self._watched(out):
+            self._step(self._governor.line(sender, self._id, message), out)
+
+    def on_timer(self, name: str, out: Outbox, /) -> None:
+        """Let it go on."""
+        with self._watched(out):
+            if name == "wake":
+                self._step(self._governor.alarm(self._id), out)
+            elif name == "greet":
+                self._greet(out)
+            else:
+                what = f"did not answer {self._greetings[0]['type']} within {GREETING_NS // SECOND} s: does it flush its output?"
+                raise Misbehaviour("not-started", what)
+
+    @contextmanager
+    def _watched(self, out: Outbox) -> Iterator[None]:
+        try:
+            yield
+        except Misbehaviour as error:
+            out.note("misbehaved", error.how if self._greeted else "not-started", f"{self._id} {error}")
+            raise
+
+    def _greet(self, out: Outbox) -> None:
+        """The next greeting; after the last, the next client that has waited. One step each, since any may be the last."""
+        if self._greetings:
+            out.set_timer("silence", GREETING_NS)
+            self._step(
+                self._governor.line(GREETER, self._id, body_of({**self._greetings[0], "msg_id": self._greeted + 1})),
+                out,
+            )
+        elif self._early:
+            out.set_timer("greet", 0)
+            sender, body = self._early.pop(0)
+            self._step(self._governor.line(sender, self._id, body), out)
+
+    def _step(self, line: bytes, out: Outbox) -> None:
+        governor = self._governor
+        try:
+            wake_ns = governor.step(line)
+        finally:
+            sent, governor.sent = governor.sent, []
+            for to, body in sent:
+                self._send(to, body, out)
+        if wake_ns is None:
+            out.cancel_timer("wake")
+        else:
+            out.set_timer("wake", wake_ns)
+
+    def _send(self, to: NodeId, body: Body, out: Outbox) -> None:
+        if to == GREETER:
+            self._answered(body, out)
+            return
+        try:
+            out.send(to, body)
+        except LookupError as error:
+            raise Misbehaviour("unknown-destination", f"sent to {quoted(to)!r}, and nobody has that address") from error
+
+    def _answered(self, body: Body, out: Outbox) -> None:
+        fields = body.fields
+        if not self._greetings or fields.get("in_reply_to") in range(1, self._greeted + 1):
+            return
+        asked, number = self._greetings.popleft()["type"], self._greeted + 1
+        if (fields.get("type"), fields.get("in_reply_to")) != (f"{asked}_ok", number):
+            what = f"answered {asked} with {quoted(body.json)}, and not with {asked}_ok in reply to {number}"
+            raise Misbehaviour("malformed-reply", what)
+        self._greeted = number
+        out.cancel_timer("silence")
+        out.set_timer("greet", 0)

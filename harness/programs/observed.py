@@ -1,0 +1,46 @@
+"""Virtual time for a program without timers, by asking the kernel whether all of its threads wait."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from typing import Final
+
+from .child import Launch
+from .governor import Governor, Ungoverned
+from .waits import Wait, can_ask, has_timer_file, waits_of
+
+GO: Final = {"GOMAXPROCS": "1", "GODEBUG": "asyncpreemptoff=1", "GOGC": "off", "GOMEMLIMIT": "256MiB"}
+"""One goroutine at a time, and no collector with timers of its own as long as memory lasts."""
+
+PAUSE_MIN_S: Final = 0.0001
+PAUSE_MAX_S: Final = 0.005
+
+
+class Observed(Governor):
+    """It is done when all threads wait, twice in a row, and none has run in between: one look could miss a handover."""
+
+    _waits: Sequence[Wait] = ()
+
+    def start(self, launch: Launch) -> None:
+        """Start the process, and let it run until it waits for the first time."""
+        self.child.start(launch, GO)
+        if not can_ask(self.child.pid):
+            raise Ungoverned("this system does not tell what its threads wait for")
+        self.step(b"")
+
+    def step(self, line: bytes) -> None:
+        """Until all threads wait for input, or for each other."""
+        child, pause_s = self.child, PAUSE_MIN_S
+        child.write(line)
+        for _ in self._patiently():
+            time.sleep(pause_s)
+            pause_s = min(PAUSE_MAX_S, pause_s * 1.5)
+            self._read()
+            waits = waits_of(child.pid, self._waits)
+            self._waits = waits or self._waits
+            if waits and waits == waits_of(child.pid, waits) and not child.wait(0) and not child.write():
+                if any(wait.is_timed for wait in waits) or has_timer_file(child.pid):
+                    raise Ungoverned("it has timers")
+                return
+        raise self._impatience("come to rest")

@@ -1,0 +1,89 @@
+"""Virtual time by the preload library; `native/preload/src/simulator.rs` is at the other end of the line."""
+
+from __future__ import annotations
+
+import os
+import socket
+import struct
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from ... import native
+from ...impl.node import MS
+from .child import Launch
+from .governor import GLANCE_S, Governor, Ungoverned
+from .waits import waits_of
+
+UNTIL: Final = struct.Struct("q")
+CLOCKS: Final = struct.Struct("qq")
+NEVER: Final = 2**63 - 1
+UNGOVERNED: Final = -1
+
+
+def library() -> Path | None:
+    """The preload library, where it was built."""
+    return next(Path(native.__file__).parent.glob("_preload*.so"), None)
+
+
+class Preloaded(Governor):
+    """The library tells when all threads wait, and until when; it is told the time whenever they may go on."""
+
+    has_clock = True
+
+    def start(self, launch: Launch) -> None:
+        """Start the process, and let it run until it waits for the first time."""
+        child, path = self.child, library()
+        if path is None:
+            raise Ungoverned("upheld was installed without its preload library, which takes a Rust toolchain")
+        theirs, self._line = child.pair(*(end.detach() for end in socket.socketpair()))
+        child.watch(self._line)
+        self._ahead_ns = launch.seed % MS  # or nodes that seed their dice with the time would all roll the same
+        inodes = (os.fstat(fd).st_ino for fd in (theirs, child.input, child.output))
+        told = ",".join(f"{number:020}" for number in (theirs, *inodes, launch.seed, *self._clocks()))
+        if {" ", ":"} & {*str(path)}:  # these end a name in LD_PRELOAD
+            path = Path(f"/proc/{os.getpid()}/fd/{child.closing.enter_context(path.open('rb')).fileno()}")
+        libraries = f"{path} {os.environ.get('LD_PRELOAD', '')}"
+        child.start(launch, {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": told, "UV_USE_IO_URING": "0"}, (theirs,))
+        self._rested()
+
+    def _clocks(self) -> tuple[int, int]:
+        return self._clock.monotonic_ns(), self._clock.wall_ns() + self._ahead_ns
+
+    def step(self, line: bytes) -> int | None:
+        """Until the library tells that all threads wait."""
+        now, wall = self._clocks()
+        self.child.write(line)
+        while True:
+            with suppress(ConnectionError):  # the end of its output tells how it has ended
+                os.write(self._line, CLOCKS.pack(now, wall))
+            until = self._rested()
+            if not self.child.write():
+                return None if until == NEVER else max(0, until - now)
+
+    def _rested(self) -> int:
+        """Until when it waits."""
+        child, before = self.child, None
+        for _ in self._patiently():
+            ready = child.wait(GLANCE_S)
+            if child.output in ready:
+                self._read()
+            elif ready and (until := self._told()) is not None:
+                self._read()
+                return until
+            elif not ready:
+                waits = waits_of(child.pid)
+                if waits and waits == before and not any(wait.is_timed for wait in waits) and not child.wait(0):
+                    raise Ungoverned("it waits where the preload library cannot see it")
+                before = waits
+        raise self._impatience("come to rest")
+
+    def _told(self) -> int | None:
+        try:
+            until: int = UNTIL.unpack(os.read(self._line, UNTIL.size))[0]
+        except (ConnectionError, struct.error):
+            self.child.unwatch(self._line)
+            return None
+        if until == UNGOVERNED:
+            raise Ungoverned("it sets a timer of the kernel", "real")
+        return until

@@ -1,0 +1,112 @@
+"""What Linux tells in /proc of the threads of a process and its children: whether all wait, and whether for a time."""
+# ruff: noqa: PTH115, PTH208  # all this is asked for each message, and pathlib would take longer than the kernel
+
+from __future__ import annotations
+
+import os
+import platform
+import struct
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+CALLS: Final[dict[str, dict[str, tuple[int, ...]]]] = {
+    "read": {"x86_64": (0, 19), "aarch64": (63, 65)},
+    "child or signal": {"x86_64": (34, 61, 130, 247), "aarch64": (95, 133, 260)},
+    "poll": {"x86_64": (7,)},
+    "ppoll": {"x86_64": (271,), "aarch64": (73,)},
+    "select": {"x86_64": (23, 270), "aarch64": (72,)},
+    "epoll": {"x86_64": (232, 281), "aarch64": (22,)},
+    "epoll2": {"x86_64": (441,), "aarch64": (441,)},
+    "futex": {"x86_64": (202,), "aarch64": (98,)},
+    "nanosleep": {"x86_64": (35,), "aarch64": (101,)},
+    "clock_nanosleep": {"x86_64": (230,), "aarch64": (115,)},
+}
+"""The system calls in which a thread waits, with their numbers on each processor."""
+
+NUMBERS: Final = {number: call for call, told in CALLS.items() for number in told.get(platform.machine(), ())}
+
+MILLISECONDS_AT: Final = {"poll": 2, "epoll": 3}
+TIME_AT: Final = {"ppoll": 2, "select": 4, "epoll2": 3, "futex": 3, "nanosleep": 0, "clock_nanosleep": 2}
+"""Which argument says for how long: a number, or the address of a time."""
+
+NAP_S: Final = 0.01
+IDLE_S: Final = 60.0
+"""The runtime of Go naps for at most this long while it has work, and waits for that long when it has no timer."""
+
+
+class Wait(NamedTuple):
+    """A thread that waits; two are equal only if it has not run in between."""
+
+    thread: str
+    switches: bytes
+    is_timed: bool
+    children: tuple[int, ...] = ()
+
+
+def can_ask(pid: int) -> bool:
+    """Whether the kernel tells us what this process does."""
+    try:
+        _read(f"/proc/{pid}/task/{pid}/children")
+        return bool(NUMBERS and _read(f"/proc/{pid}/syscall"))
+    except OSError:
+        return False
+
+
+def waits_of(pid: int, before: Sequence[Wait] = ()) -> list[Wait] | None:
+    """How each thread waits; None where one of them does not, or comes or goes.
+
+    One that has not run since `before` is not asked again.
+    """
+    known = {(wait.thread, wait.switches): wait for wait in before}
+    waits, processes = [], [pid]
+    try:
+        while processes:
+            tasks = f"/proc/{processes.pop()}/task"
+            for name in os.listdir(tasks):
+                wait = _wait_of(f"{tasks}/{name}", known)
+                if wait is None:
+                    return None
+                waits.append(wait)
+                processes += wait.children
+    except (OSError, struct.error):
+        return None
+    return waits
+
+
+def has_timer_file(pid: int) -> bool:
+    """Whether it has a timerfd, for which a thread may wait as if for input."""
+    try:
+        return any(
+            "[timerfd]" in os.readlink(f"/proc/{pid}/fd/{fd}") for fd in os.listdir(f"/proc/{pid}/fd") if int(fd) > 2
+        )
+    except OSError:
+        return False
+
+
+def _wait_of(thread: str, known: Mapping[tuple[str, bytes], Wait]) -> Wait | None:
+    status = _read(f"{thread}/status")
+    if b"\nState:\tS" not in status:
+        return Wait(thread, b"", is_timed=False) if b"\nState:\tZ" in status else None
+    switches = status[status.find(b"voluntary_ctxt_switches") :]
+    if (thread, switches) in known:
+        return known[thread, switches]
+    number, *arguments = _read(f"{thread}/syscall").split()
+    call = NUMBERS.get(int(number)) if number.isdigit() else None
+    if call is None:
+        return None
+    is_timed = call in MILLISECONDS_AT and not int(arguments[MILLISECONDS_AT[call]], 16) & 1 << 31
+    if call in TIME_AT and (address := int(arguments[TIME_AT[call]], 16)):
+        whole, parts = struct.unpack("qq", _read(f"{thread}/mem", 16, address))
+        seconds = whole + parts / 1e9
+        if call in {"nanosleep", "futex"} and seconds <= NAP_S:
+            return None
+        is_timed = (call, seconds) != ("futex", IDLE_S)
+    return Wait(thread, switches, is_timed, tuple(map(int, _read(f"{thread}/children").split())))
+
+
+def _read(path: str, size: int = 8192, at: int = 0) -> bytes:
+    fd = os.open(path, os.O_RDONLY)
+    try:
+        return os.pread(fd, size, at)
+    finally:
+        os.close(fd)

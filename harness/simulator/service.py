@@ -1,0 +1,32 @@
+"""A service: somebody whom nodes may ask, and who lives as long as the run."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from ...impl.node import Context
+from ..plan import ClockSkew
+from ..randomness import Luck, stream
+from ..system import NodeFactory
+from .clock import NodeClock
+from .kernel import Kernel
+from .life import Life
+from .network import Network
+from .routes import Station
+
+
+class ServiceLife(Life, Station):
+    """The one life of a service (see `routes.Station`); an exception in its code is a finding."""
+
+    def __init__(self, network: Network, address: str, factory: NodeFactory) -> None:
+        kernel = network.kernel
+        clock = NodeClock(lambda: kernel.now, ClockSkew(), kernel.fire)
+        super().__init__(network, self, address, clock, partial(_failed, kernel, address))
+        self.name, self.life = address, self
+        dice = Luck(stream(kernel.plan.seed, "dice", address))
+        self.code = factory(Context(id=address, peers=kernel.members, clock=clock, dice=dice, settings=kernel.settings))
+        kernel.at(kernel.now, self.start)
+
+
+def _failed(kernel: Kernel, address: str, error: Exception) -> None:
+    kernel.find(address, error)
