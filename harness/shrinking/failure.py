@@ -10,6 +10,7 @@ from collections.abc import Callable, Generator, Iterable
 from dataclasses import dataclass
 from typing import Final, TypeAlias
 
+from ...checkers.verdict import Refuted
 from ..plan import Plan
 from ..simulator.run import Run
 
@@ -78,6 +79,13 @@ class Failure:
     def plan(self) -> Plan:
         """What was run."""
         return self.run.plan
+
+
+def shown_at(verdict: Refuted, run: Run) -> int:
+    """When all that the anomaly shows had happened."""
+    times = [note.time for note in verdict.anomaly.facts]
+    times += [at for op in verdict.anomaly.operations for at in (op.invoked_ns, op.completed_ns) if at is not None]
+    return max(times, default=run.ended_ns)
 
 
 Proposals: TypeAlias = Generator[Plan, bool, None]

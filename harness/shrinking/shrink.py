@@ -11,7 +11,7 @@ search keeps what they find only if it is smaller than what it had.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
@@ -24,6 +24,7 @@ from .failure import Failure, Simplify
 from .faults import at_events, at_times, earlier_events, fewer_faults, merged_faults, simpler_faults
 from .links import calmer_world, fewer_deliveries, fixed_fates, rounder_fates
 from .smaller import (
+    as_begun,
     cut_time,
     fewer_clients,
     fewer_nodes,
@@ -72,6 +73,9 @@ STRATEGIES: Final = (
 )
 """What makes runs short comes first. A plan of simple parts depends more on the moment: so parts are left out before."""
 
+FRUGAL: Final = (Strategy((as_begun, *FEWER), ()), Strategy(FEWER + SIMPLER, ()))
+"""For replays that are dear: detours take most of them."""
+
 
 @dataclass(frozen=True)
 class Shrunk:
@@ -83,17 +87,24 @@ class Shrunk:
 
 
 def shrink(
-    failure: Failure, reproduce: Reproduce, *, replays_max: int = REPLAYS_MAX, until: float | None = None
+    failure: Failure,
+    reproduce: Reproduce,
+    *,
+    replays_max: int = REPLAYS_MAX,
+    until: float | None = None,
+    is_spent: Callable[[], bool] = lambda: False,
+    strategies: Sequence[Strategy] = (),
 ) -> Shrunk:
     """The smallest plan that fails in the same way, found within a budget of replays; two more confirm it.
 
     The search ends at `until`, too, in seconds since 1970: processes and machines agree about that clock alone.
+    And it ends when a budget of the caller's `is_spent`, such as one of process starts.
 
     Raises:
         NondeterministicRun: the minimal plan gave two different runs.
     """
-    search = _Search(failure, reproduce, replays_max, until)
-    for strategy in STRATEGIES:
+    search = _Search(failure, reproduce, replays_max, lambda: is_spent() or (until is not None and time.time() > until))
+    for strategy in strategies or STRATEGIES:
         search.settle(strategy)
         while search.detour(strategy):
             search.settle(strategy)
@@ -128,8 +139,8 @@ def _confirmed(plan: Plan, reproduce: Reproduce) -> Run:
 class _Search:
     """The smallest failure so far, and the replays that are left."""
 
-    def __init__(self, failure: Failure, reproduce: Reproduce, replays_max: int, until: float | None) -> None:
-        self.failure, self.replays, self._until = failure, 0, until
+    def __init__(self, failure: Failure, reproduce: Reproduce, replays_max: int, must_end: Callable[[], bool]) -> None:
+        self.failure, self.replays, self._must_end = failure, 0, must_end
         self._reproduce, self._replays_max = reproduce, replays_max
         self._severity = severity(failure.run)
         self._visited = {write_plan(failure.plan)}
@@ -137,7 +148,7 @@ class _Search:
 
     @property
     def is_spent(self) -> bool:
-        return self.replays >= self._replays_max or (self._until is not None and time.time() > self._until)
+        return self.replays >= self._replays_max or self._must_end()
 
     def settle(self, strategy: Strategy) -> None:
         """Follow the passes until none of them helps."""

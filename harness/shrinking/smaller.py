@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice, pairwise
+from operator import attrgetter
 from typing import Final, TypeVar
 
 from msgspec.structs import astuple, replace
@@ -29,6 +31,21 @@ def fewer_nodes(failure: Failure) -> Proposals:
 def fewer_operations(failure: Failure) -> Proposals:
     """Leave operations out."""
     yield from ddmin(failure.plan.operations, lambda operations: replace(failure.plan, operations=operations))
+
+
+def as_begun(failure: Failure) -> Proposals:
+    """Plan each operation for when it began, so that none is needed only to keep its client busy until then."""
+    planned = sorted(failure.plan.operations, key=attrgetter("at_ns"))
+    began: defaultdict[object, deque[int]] = defaultdict(deque)
+    for operation in failure.run.evidence.history.operations:
+        began[operation.session].append(operation.invoked_ns or 0)
+    final_ns = failure.plan.phases.final_ns
+    for at, each in enumerate(planned):
+        if began[each.client] and began[each.client][0] < final_ns:
+            planned[at] = replace(each, at_ns=began[each.client].popleft())
+        elif each.at_ns < final_ns:  # its turn never came
+            planned[at] = replace(each, at_ns=failure.plan.phases.end_ns)
+    yield ended(replace(failure.plan, operations=tuple(planned)), failure.plan.phases.end_ns)
 
 
 def fewer_clients(failure: Failure) -> Proposals:
