@@ -1,0 +1,79 @@
+"""`upheld node`: a node of one of our systems as a process that speaks Maelstrom's protocol."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from ..histories.errors import UsageError, no_such
+from .face import Face, write
+from .listing import registry_of
+from .maelstrom import nanoseconds
+from .status import Status
+
+
+def node(
+    face: Face,
+    system: Annotated[str, typer.Argument(metavar="SYSTEM", help="Its name, or the file that has it.")],
+    *,
+    variant: Annotated[str, typer.Option(metavar="V", help="Which way to build it.")] = "reference",
+    mutant: Annotated[str, typer.Option(metavar="M", help="What to break; several are joined by +.")] = "",
+    setting: Annotated[
+        list[str] | None, typer.Option(metavar="NAME=VALUE", help="A parameter of the system; may be repeated.")
+    ] = None,
+    disk: Annotated[
+        Path | None,
+        typer.Option(metavar="FOLDER", envvar="UPHELD_DISK", help="Where it keeps what it syncs; else nowhere."),
+    ] = None,
+    timeout: Annotated[
+        float, typer.Option(min=0.001, metavar="S", help="After this a request is answered with error 0.")
+    ] = 5,
+) -> Status:
+    """Be a node for Maelstrom, on standard input and output.
+
+    Requests read, write and cas are performed as get, put and cas by a client of the system; any other type is the action itself, with `key` and `value`.
+    """
+    from ..harness.maelstrom.serving import NodeProcess
+
+    built = registry_of([system]).system(system).variant(variant, mutant.split("+") if mutant else [])
+    given = os.environ.get("UPHELD_SEED", "")
+    NodeProcess(
+        variant=replace(
+            built, settings={**built.settings, **dict(_setting(each, built.settings) for each in setting or [])}
+        ),
+        seed=(face.seed or 0) + (int(given) if given.isdecimal() else int.from_bytes(os.urandom(8))),
+        folder=disk,
+        timeout_ns=nanoseconds("--timeout", timeout),
+        says_done=bool(given),
+        write=write,
+    ).serve(_lines())
+    return Status.UPHELD
+
+
+def _lines() -> Iterator[bytes]:
+    """Past the buffer of standard input: a thread that waits in that would keep Python from ending."""
+    source, rest = getattr(sys.stdin.buffer, "raw", sys.stdin.buffer), b""
+    while chunk := source.read(1 << 16):
+        *lines, rest = (rest + chunk).split(b"\n")
+        yield from lines
+    yield rest
+
+
+def _setting(told: str, known: Mapping[str, Any]) -> tuple[str, Any]:
+    name, _, text = told.partition("=")
+    if name not in known:
+        raise no_such("setting", name, known)
+    try:
+        value = json.loads(text)
+    except ValueError:
+        value = text
+    if type(value) is not type(known[name]):
+        raise UsageError(f"--setting {told}: give a value such as {json.dumps(known[name], default=str)}")
+    return name, value

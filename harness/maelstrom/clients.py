@@ -1,0 +1,176 @@
+"""The clients of Maelstrom's workloads. None repeats a request; an error ends an operation as its code says."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Generator
+from typing import Any, TypeAlias
+
+import msgspec
+
+from ...histories.values import freeze, same, to_json
+from ...impl.node import DEFINITE, ClientOutbox, Context, Error, Invocation, Message, NodeId
+from ..programs.protocol import Body, body_of, quoted
+from .services import Fields
+
+Exchange: TypeAlias = Generator[Fields, Fields, Any]
+"""One operation: yields requests, is sent their replies, and returns its result."""
+
+
+class ErrorReply(Exception):
+    """A node has answered with an error."""
+
+    def __init__(self, reply: Fields) -> None:
+        self.code: int = _field(reply, "code", int)
+        super().__init__(f"error {self.code}: {quoted(str(reply.get('text', '')))}".removesuffix(": "))
+
+
+def _field(reply: Fields, name: str, kind: Any = Any) -> Any:
+    """Raises: ValueError: the reply has no such field, or one of another type."""
+    if name not in reply:
+        raise ValueError(f"`{name}` is missing")
+    try:
+        return msgspec.convert(reply[name], kind)
+    except msgspec.ValidationError as error:
+        raise ValueError(f"`{name}`: {error}") from error
+
+
+class RpcClient(ABC):
+    """Sends the requests of an operation to its node, one after another."""
+
+    def __init__(self, context: Context) -> None:
+        self._node, self._msg_id, self._asked = context.peers[0], 0, ""
+        self._exchange: Exchange | None = None
+
+    @abstractmethod
+    def perform(self, action: str, key: Any, argument: Any, /) -> Exchange:
+        """The requests of one operation; an error is raised where its request was yielded."""
+
+    def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
+        """Send the first request."""
+        self._node = invocation.node or self._node
+        self._exchange = self.perform(invocation.action, invocation.key, invocation.argument)
+        self._ask(next(self._exchange), out)
+
+    def _ask(self, request: Fields, out: ClientOutbox) -> None:
+        self._msg_id, self._asked = self._msg_id + 1, request["type"]
+        out.send(self._node, body_of({**request, "msg_id": self._msg_id}))
+
+    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
+        """Go on with the reply to the open request, whoever sends it."""
+        assert isinstance(message, Body)
+        reply = message.fields
+        if self._exchange is None or reply.get("in_reply_to") in range(self._msg_id):
+            return
+        exchange, self._exchange = self._exchange, None
+        try:
+            self._ask(self._next(exchange, reply), out)
+            self._exchange = exchange
+        except StopIteration as end:
+            out.complete("ok", end.value)
+        except ErrorReply as error:
+            out.complete("fail" if error.code in DEFINITE or self._asked == "read" else "info", str(error))
+        except ValueError as error:
+            out.note(
+                "misbehaved", "malformed-reply", f"{sender} answered {self._asked} with {quoted(message.json)}: {error}"
+            )
+            out.complete("info", "a malformed reply")
+
+    def _next(self, exchange: Exchange, reply: Fields) -> Fields:
+        if _field(reply, "in_reply_to", int) != self._msg_id:
+            raise ValueError(f"`in_reply_to` must be {self._msg_id}")
+        if reply.get("type") == "error":
+            return exchange.throw(ErrorReply(reply))
+        if reply.get("type") != f"{self._asked}_ok":
+            raise ValueError(f"`type` must be {self._asked}_ok or error")
+        return exchange.send(reply)
+
+    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # a client has it
+        """It sets none."""
+
+
+class PlainClient(RpcClient):
+    """One request for each operation.
+
+    Attributes:
+        arguments: by action, the field that holds its argument.
+        results: by action, the field that holds its result, and its type. A list is a set, and is recorded in order.
+    """
+
+    def __init__(self, arguments: dict[str, str], results: dict[str, tuple[str, Any]], context: Context) -> None:
+        super().__init__(context)
+        self.arguments, self.results = arguments, results
+
+    def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
+        """As the tables say."""
+        reply = yield {"type": action} | ({self.arguments[action]: argument} if action in self.arguments else {})
+        if action not in self.results:
+            return None
+        name, kind = self.results[action]
+        result = _field(reply, name, kind)
+        return sorted(result, key=_rank) if kind is list else result
+
+
+def _rank(element: Any) -> tuple[str, int]:
+    return ("", element) if type(element) is int else (to_json(freeze(element)), 0)
+
+
+class LinKvClient(RpcClient):
+    """A read of a key that does not exist has read null: so a store that forgets a key is found out."""
+
+    def perform(self, action: str, key: Any, argument: Any, /) -> Exchange:
+        """Read, write, or compare and set."""
+        if action == "cas":
+            yield {"type": action, "key": key, "from": argument[0], "to": argument[1]}
+            return True
+        if action == "write":
+            yield {"type": action, "key": key, "value": argument}
+            return None
+        try:
+            return _field((yield {"type": action, "key": key}), "value")
+        except ErrorReply as error:
+            if error.code != Error.KEY_DOES_NOT_EXIST:
+                raise
+            return None
+
+
+class TxnClient(RpcClient):
+    """The reply repeats the steps of the request, with what was read."""
+
+    def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
+        """One transaction."""
+        steps = _field((yield {"type": action, "txn": argument}), "txn", list[tuple[str, Any, Any]])
+        if not same(freeze([(do, key, None if do == "r" else value) for do, key, value in steps]), argument):
+            raise ValueError(f"`txn` must have the steps of {to_json(argument)}")
+        return steps
+
+
+class KafkaClient(RpcClient):
+    """Sends, and consumes the logs that are assigned to it: from their committed offsets on, committing what it polls."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._offsets: dict[str, int] = {}
+        self._uncommitted: dict[str, int] = {}
+
+    def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
+        """`send`, `poll`, `assign`; or `subscribe`, which is to assign and begin at 0."""
+        if action == "send":
+            ((_, log, value),) = argument
+            offset = _field((yield {"type": action, "key": log, "msg": value}), "offset", int)
+            return [["send", log, [offset, value]]]
+        if self._uncommitted:  # only now that the history has it: else a timeout here would look like a lost write
+            offsets, self._uncommitted = self._uncommitted, {}
+            yield {"type": "commit_offsets", "offsets": offsets}
+        if action == "poll":
+            polled = _field(
+                (yield {"type": action, "offsets": self._offsets}), "msgs", dict[str, list[tuple[int, Any]] | None]
+            )
+            highest = {log: max(offset for offset, _ in pairs) for log, pairs in sorted(polled.items()) if pairs}
+            self._uncommitted = highest
+            self._offsets |= {log: max(self._offsets.get(log, 0), offset + 1) for log, offset in highest.items()}
+            return [["poll", {log: polled[log] for log in highest}]]
+        committed = _field((yield {"type": "list_committed_offsets", "keys": argument}), "offsets", dict[str, int])
+        known = committed | self._offsets if action == "assign" else {}
+        self._offsets = {log: known.get(log, 0) for log in argument}
+        return argument

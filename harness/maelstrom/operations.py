@@ -1,0 +1,120 @@
+"""What the clients of each workload ask for, without end. No value is written twice."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import count
+from typing import Any
+
+from ...impl.node import Invocation
+from ..randomness import Luck
+
+
+@dataclass(frozen=True, kw_only=True)
+class KeyLimits:
+    """How many keys are in use at a time, after how many writes one is replaced, and how many steps a transaction has."""
+
+    count: int = 3
+    writes_max: int = 16
+    steps_max: int = 4
+
+
+class KeyPool:
+    """The keys that are in use."""
+
+    def __init__(self, limits: KeyLimits, draw: Luck) -> None:
+        self.limits, self.draw = limits, draw
+        self.keys = list(range(limits.count))
+        self._written: Counter[int] = Counter()
+
+    def read(self) -> int:
+        """A key."""
+        return self.draw.choice(self.keys)
+
+    def write(self) -> tuple[int, int]:
+        """A key, and its next value: 1, 2, ..."""
+        key = self.read()
+        self._written[key] += 1
+        if self._written[key] >= self.limits.writes_max:
+            self.keys[self.keys.index(key)] = max(self.keys) + 1
+        return key, self._written[key]
+
+
+def echoes(_: KeyPool) -> Iterator[Invocation]:
+    """Another text each time."""
+    return (Invocation("echo", argument=f"echo {number}") for number in count())
+
+
+def generates(_: KeyPool) -> Iterator[Invocation]:
+    """Always the same."""
+    return (Invocation("generate") for _ in count())
+
+
+def elements(add: str, pool: KeyPool) -> Iterator[Invocation]:
+    """New elements, and as many reads."""
+    fresh = count()
+    while True:
+        yield Invocation(add, argument=next(fresh)) if pool.draw.happens(1, 2) else Invocation("read")
+
+
+def deltas(least: int, pool: KeyPool) -> Iterator[Invocation]:
+    """Small additions, and as many reads."""
+    while True:
+        yield Invocation("add", argument=pool.draw.between(least, 4)) if pool.draw.happens(1, 2) else Invocation("read")
+
+
+def registers(pool: KeyPool) -> Iterator[Invocation]:
+    """Half are reads. A compare-and-set mostly expects what the key holds if all before it went well."""
+    likely: dict[int, int] = {}
+    while True:
+        if pool.draw.happens(1, 2):
+            yield Invocation("read", pool.read())
+            continue
+        key, value = pool.write()
+        if pool.draw.happens(1, 8):
+            yield Invocation("cas", key, (pool.draw.below(value), value))
+            continue
+        swaps = key in likely and pool.draw.happens(1, 2)
+        yield Invocation("cas", key, (likely[key], value)) if swaps else Invocation("write", key, value)
+        likely[key] = value
+
+
+def transactions(write: str, pool: KeyPool) -> Iterator[Invocation]:
+    """Half of all steps read."""
+    while True:
+        steps = range(pool.draw.between(1, pool.limits.steps_max))
+        yield Invocation(
+            "txn",
+            argument=tuple(
+                ("r", pool.read(), None) if pool.draw.happens(1, 2) else (write, *pool.write()) for _ in steps
+            ),
+        )
+
+
+def logs(pool: KeyPool) -> Iterator[Invocation]:
+    """Sends and polls, and now and then other logs to consume."""
+    while True:
+        match pool.draw.weighted({"send": 3, "poll": 3, "assign": 1}):
+            case "send":
+                key, value = pool.write()
+                yield Invocation("send", argument=(("send", str(key), value),))
+            case "poll":
+                yield Invocation("poll", argument=(("poll",),))
+            case _:
+                some = pool.draw.shuffled(pool.keys)[: pool.draw.between(1, len(pool.keys))]
+                yield Invocation("assign", argument=tuple(map(str, sorted(some))))
+
+
+def final_read(_: Sequence[Invocation]) -> list[Invocation]:
+    """What each node is asked in the end."""
+    return [Invocation("read")]
+
+
+def final_polls(asked: Sequence[Invocation]) -> list[Invocation]:
+    """All logs from their beginning, with enough polls for a node that gives one message at a time."""
+    sends: list[Any] = [each.argument for each in asked if each.action == "send"]
+    lengths = Counter(log for ((_, log, _),) in sends)
+    polls = [Invocation("poll", argument=(("poll",),))] * max(lengths.values(), default=0)
+    return [Invocation("subscribe", argument=tuple(lengths)), *polls]

@@ -1,0 +1,161 @@
+"""The plan that Maelstrom's options and a seed stand for."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import permutations
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from ...histories.errors import UsageError, no_such
+from ...impl.node import MS, SECOND, Invocation
+from ..faults.partitions import SHAPES
+from ..faults.storm import in_order
+from ..plan import Delay, Fault, Link, Phases, Plan, PlannedOperation, Program
+from ..randomness import Luck, stream
+from .operations import KeyLimits, KeyPool
+from .services import SERVICES
+from .topologies import TOPOLOGIES
+from .workloads import workload_named
+
+SYSTEM: Final = "maelstrom"
+NEMESES: Final = {"partition": "partition", "kill": "crash", "pause": "pause", "wipe": "wipe"}
+"""The kind of fault that each of them does."""
+
+NEAR: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
+"""A link without latency. It takes some time, as a pipe does, or no two operations would ever overlap."""
+
+
+class Terms(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The settings of a plan: which neighbours nodes are told of, and what the run is judged by."""
+
+    topology: str = "grid"
+    availability: float = 0.0
+    consistency: str | None = None
+
+
+def terms_of(plan: Plan) -> Terms:
+    """Its settings.
+
+    Raises:
+        UsageError: they make no sense.
+    """
+    try:
+        terms = msgspec.convert(plan.settings, Terms)
+    except msgspec.ValidationError as error:
+        raise UsageError(f"the settings of the plan: {error}") from error
+    if terms.topology not in TOPOLOGIES:
+        raise no_such("topology", terms.topology, TOPOLOGIES)
+    if terms.consistency and not workload_named(plan.workload).has_models:
+        raise UsageError(
+            f"{plan.workload} has a checker of its own; --consistency-models is for lin-kv and transactions"
+        )
+    return terms
+
+
+@dataclass(frozen=True, kw_only=True)
+class Setup:
+    """What the options of `upheld maelstrom` say; no `clients` means one for each node."""
+
+    workload: str
+    program: Program
+    nodes: int = 5
+    clients: int = 0
+    limit_ns: int = 60 * SECOND
+    rate: float = 5.0
+    nemeses: tuple[str, ...] = ()
+    interval_ns: int = 10 * SECOND
+    latency_ns: int = 0
+    latency_shape: str = "constant"
+    recovery_ns: int = 10 * SECOND
+    timeout_ns: int = 0
+    keys: KeyLimits = field(default_factory=KeyLimits)
+    terms: Terms = field(default_factory=Terms)
+
+    def plan(self, seed: int) -> Plan:
+        """Operations and faults until the time limit; where the workload has final reads, a rest, and those.
+
+        Raises:
+            UsageError: the options make no sense.
+        """
+        workload = workload_named(self.workload)
+        if self.rate * self.limit_ns / SECOND > self.program.events_max:
+            raise UsageError(
+                "so many operations do not fit into a run; lower --rate or --time-limit, or raise --events-max"
+            )
+        plan = Plan(system=SYSTEM, workload=self.workload, seed=seed, nodes=self.nodes, program=self.program)
+        nodes, clients = plan.node_ids, self.clients or self.nodes
+        timeout_ns = workload.timeout_ns
+        if {"kill", "wipe"} & {
+            *self.nemeses
+        }:  # or clients would still wait for the old process while the new one lives
+            timeout_ns = min(timeout_ns, self._half_ns)
+        timeout_ns = self.timeout_ns or max(timeout_ns, 10 * self.latency_ns)
+        draw = Luck(stream(seed, "operations"))
+        asked = list(zip(self._times(draw), workload.asks(KeyPool(self.keys, draw)), strict=False))
+        operations = [_planned(draw.below(clients), at_ns, each, nodes) for at_ns, each in asked]
+        last = workload.final([each for _, each in asked]) if workload.final else []
+        final_ns = self.limit_ns + (self.recovery_ns if last else 0)
+        operations += [_planned(client, final_ns + MS, each, nodes) for client in range(self.nodes) for each in last]
+        faults = [fault for name in self.nemeses for fault in self._faults(name, nodes, Luck(stream(seed, name)))]
+        return replace(
+            plan,
+            client_timeout_ns=timeout_ns,
+            settings=msgspec.to_builtins(self.terms),
+            operations=tuple(operations),
+            faults=tuple(sorted(faults, key=lambda fault: fault.at_ns or 0)),
+            links=self._links(nodes),
+            phases=Phases(self.limit_ns, self.limit_ns, final_ns, final_ns + 2 * timeout_ns),
+        )
+
+    @property
+    def _half_ns(self) -> int:
+        """Half of the interval: the least that a fault lasts, and the calm before it."""
+        return max(1, min(self.interval_ns, self.limit_ns // 3) // 2)
+
+    def _times(self, draw: Luck) -> Iterator[int]:
+        at_ns = 0
+        while (
+            self.rate
+            and (at_ns := at_ns + 1 + int(min(self.limit_ns, draw.random() * 2 * SECOND / self.rate))) < self.limit_ns
+        ):
+            yield at_ns
+
+    def _faults(self, nemesis: str, nodes: Sequence[str], draw: Luck) -> Iterator[Fault]:
+        """Calm and a fault in turn, each for about the interval; however short the run is, it has one."""
+        if nemesis not in NEMESES:
+            raise no_such("nemesis", nemesis, NEMESES)
+        half_ns, at_ns = self._half_ns, 0
+        while (at_ns := at_ns + draw.between(half_ns, 3 * half_ns)) < self.limit_ns:
+            lasts_ns, some = draw.between(half_ns, 3 * half_ns), draw.shuffled(nodes)
+            fault = Fault(fault=NEMESES[nemesis], at_ns=at_ns, undo_after_ns=lasts_ns)
+            if nemesis == "partition":  # a program does not tell who leads
+                shapes = [shape for shape in SHAPES if shape.least <= len(nodes) and "leader" not in shape.name]
+                cut = draw.weighted({shape: shape.weight for shape in shapes}).cuts(draw, some)
+                yield replace(fault, sides=cut.sides, cut=cut.links)
+            else:
+                yield replace(fault, nodes=in_order(some[: 1 if nemesis == "wipe" else draw.between(1, len(nodes))]))
+            at_ns += lasts_ns
+
+    def _links(self, nodes: Sequence[str]) -> dict[str, Link]:
+        """Latency lies between nodes and services; clients have none."""
+        mean_ns = self.latency_ns
+        delays = {
+            "constant": Delay("constant", mean_ns, mean_ns),
+            "uniform": Delay("uniform", 0, 2 * mean_ns),
+            "exponential": Delay("exponential", 0, 20 * mean_ns, mean_ns),
+        }
+        if self.latency_shape not in delays:
+            raise no_such("distribution of latency", self.latency_shape, delays)
+        far = [
+            f"{one}>{other}" for one, other in permutations((*nodes, *SERVICES), 2) if one in nodes or other in nodes
+        ]
+        return {"*": NEAR} | dict.fromkeys(far if mean_ns else (), Link(delay=delays[self.latency_shape]))
+
+
+def _planned(client: int, at_ns: int, asked: Invocation, nodes: Sequence[str]) -> PlannedOperation:
+    """Each client stays with one node."""
+    return PlannedOperation(client, at_ns, asked.action, asked.key, asked.argument, nodes[client % len(nodes)])

@@ -1,0 +1,131 @@
+"""A Python node as a process that speaks Maelstrom's protocol: by the real clock, or by the one that its input tells."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from pathlib import Path
+from queue import Empty, SimpleQueue
+from threading import Thread
+from typing import Any
+
+import msgspec
+
+from ...histories.errors import UsageError
+from ...impl.node import SECOND, Context, NodeId
+from ..randomness import Luck, stream
+from ..system import Variant
+from .gateway import Gateway
+from .node_file import NodeFile
+from .services import Fields
+
+
+class _Input(msgspec.Struct, frozen=True):
+    src: str
+    body: dict[str, Any]
+    monotonic_ns: int | None = None
+    wall_ns: int | None = None
+
+
+class _Init(msgspec.Struct, frozen=True):
+    node_id: str
+    node_ids: tuple[str, ...]
+    msg_id: Any = None
+
+
+@dataclass(kw_only=True)
+class NodeProcess:
+    """One node, from `init` to the end of its input; it is the node's clock, too.
+
+    Attributes:
+        variant: makes the node and its clients, with its settings.
+        seed: of their luck; no two lives of a node may have the same.
+        folder: holds the disk; None: there is none.
+        timeout_ns: how long a request may take.
+        says_done: whether it prints that it is done after each input; Maelstrom itself would not understand.
+        write: prints.
+    """
+
+    variant: Variant
+    seed: int
+    folder: Path | None
+    timeout_ns: int
+    says_done: bool
+    write: Callable[[str], None]
+    _id: NodeId = ""
+    _gateway: Gateway | None = None
+    _last: _Input = field(default_factory=lambda: _Input("", {}))
+    _output: list[Fields] = field(default_factory=list)
+
+    def monotonic_ns(self) -> int:
+        """As the last input told, or else as the machine does."""
+        return time.monotonic_ns() if self._last.monotonic_ns is None else self._last.monotonic_ns
+
+    def wall_ns(self) -> int:
+        """Likewise."""
+        return time.time_ns() if self._last.wall_ns is None else self._last.wall_ns
+
+    def serve(self, lines: Iterable[bytes]) -> None:
+        """Handle these lines as they come, and timers between them.
+
+        Raises:
+            UsageError: one is no message, or the first is no `init`.
+        """
+        rest = (line for line in lines if line.strip())
+        for line in rest:
+            wake_ns = self._step(line)
+            if self._last.monotonic_ns is None:
+                self._serve_by_the_clock(rest, wake_ns)
+
+    def _serve_by_the_clock(self, lines: Iterable[bytes], wake_ns: int | None) -> None:
+        inbox: SimpleQueue[bytes | None] = SimpleQueue()
+
+        def listen() -> None:
+            try:
+                for line in lines:
+                    inbox.put(line)
+            finally:
+                inbox.put(None)
+
+        Thread(target=listen, daemon=True).start()
+        while True:
+            try:
+                line = inbox.get(timeout=None if wake_ns is None else wake_ns / SECOND)
+            except Empty:
+                line = b""
+            if line is None:
+                return
+            wake_ns = self._step(line)
+
+    def _step(self, line: bytes) -> int | None:
+        if line:
+            try:
+                self._take(msgspec.json.decode(line, type=_Input))
+            except msgspec.DecodeError as error:
+                wanted = "a message" if self._gateway else "the message init"
+                raise UsageError(f"standard input: {wanted} of Maelstrom's protocol was expected: {error}") from error
+        assert self._gateway is not None
+        wake_ns = self._gateway.work()
+        if self.says_done:
+            self._output.append({"done": True, "wake_after_ns": wake_ns})
+        self.write(msgspec.json.Encoder().encode_lines(self._output).decode())
+        self._output.clear()
+        return wake_ns
+
+    def _take(self, told: _Input) -> None:
+        self._last = told
+        if not isinstance(told.body.get("type"), str):
+            raise msgspec.ValidationError("its body has no `type`")
+        if self._gateway is None:
+            init = msgspec.convert(told.body, _Init)
+            self._id, dice = init.node_id, Luck(stream(self.seed, "dice", init.node_id))
+            self._emit(told.src, {"type": "init_ok", "in_reply_to": init.msg_id})
+            context = Context(self._id, init.node_ids, self, dice, settings=self.variant.settings)
+            disk = NodeFile(self.folder and self.folder / f"{Path(self._id).name}.disk")
+            self._gateway = Gateway(self.variant, context, disk, self._emit, self.timeout_ns)
+        elif told.src != self._id:
+            self._gateway.receive(told.src, told.body)
+
+    def _emit(self, to: NodeId, body: Fields) -> None:
+        self._output.append({"src": self._id, "dest": to, "body": body})

@@ -1,0 +1,37 @@
+"""The neighbours that the nodes of a broadcast are told of."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from math import isqrt
+from typing import Final, TypeAlias
+
+Adjacent: TypeAlias = Callable[[int, int, int], bool]
+"""Whether a node and a later one are neighbours, among so many."""
+
+
+def _grid(one: int, later: int, size: int) -> bool:
+    side = isqrt(size - 1) + 1
+    return later - one == side or (later - one == 1 and later % side > 0)
+
+
+def _tree(children: int) -> Adjacent:
+    return lambda one, later, _: (later - 1) // children == one
+
+
+TOPOLOGIES: Final[Mapping[str, Adjacent]] = {
+    "grid": _grid,
+    "line": _tree(1),
+    "total": lambda *_: True,
+    "tree": _tree(2),
+    **{f"tree{children}": _tree(children) for children in (2, 3, 4)},
+}
+
+
+def neighbours(topology: str, nodes: Sequence[str]) -> dict[str, list[str]]:
+    """Those of each node."""
+    adjacent, size = TOPOLOGIES[topology], len(nodes)
+    return {
+        node: [nodes[other] for other in range(size) if other != at and adjacent(min(at, other), max(at, other), size)]
+        for at, node in enumerate(nodes)
+    }

@@ -1,0 +1,66 @@
+"""Messages and stored values of Python nodes as JSON, and back. Whatever is no scalar or tuple says what it is."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from enum import Enum
+from functools import reduce
+from typing import Any
+
+import msgspec
+
+from ...histories.values import Map
+
+
+def to_wire(value: Any) -> Any:
+    """What JSON can hold."""
+    match value:
+        case msgspec.Struct():
+            fields = {name: to_wire(getattr(value, name)) for name in value.__struct_fields__}
+            return {"struct": _name_of(value), "fields": fields}
+        case Enum():
+            return {"enum": _name_of(value), "name": value.name}
+        case tuple() | list():
+            return [to_wire(item) for item in value]
+        case Mapping():
+            return {"map": to_wire(tuple(value.items()))}
+        case frozenset():
+            return {"set": sorted(map(to_wire, value), key=repr)}
+        case bytes():
+            return {"bytes": value.hex()}
+    return value
+
+
+def from_wire(told: Any) -> Any:
+    """The value again.
+
+    Raises:
+        TypeError: it names a class that is no struct or enumeration of a module that is loaded.
+    """
+    match told:
+        case list():
+            return tuple(map(from_wire, told))
+        case {"struct": name, "fields": fields}:
+            return _class(name, msgspec.Struct)(**{field: from_wire(value) for field, value in fields.items()})
+        case {"enum": name, "name": member}:
+            return _class(name, Enum)[member]
+        case {"map": pairs}:
+            return Map(dict(from_wire(pairs)))
+        case {"set": items}:
+            return frozenset(from_wire(items))
+        case {"bytes": digits}:
+            return bytes.fromhex(digits)
+    return told
+
+
+def _name_of(value: object) -> str:
+    return f"{type(value).__module__}:{type(value).__qualname__}"
+
+
+def _class(name: str, base: type) -> Any:
+    module, _, path = name.partition(":")
+    found: Any = reduce(lambda owner, part: getattr(owner, part, None), path.split("."), sys.modules.get(module))
+    if not (isinstance(found, type) and issubclass(found, base)):
+        raise TypeError(f"{name} is no {base.__name__} that this node knows")
+    return found

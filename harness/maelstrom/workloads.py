@@ -1,0 +1,106 @@
+"""The ten workloads: what is asked, by which client, and who judges the answers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, Final
+
+from ...checkers.invariants import Echo, FinalSums, Logs, UniqueIds
+from ...checkers.maelstrom import STRICT, consistent, spread
+from ...checkers.verdict import Verdict
+from ...histories.errors import no_such
+from ...histories.history import History
+from ...impl.node import SECOND, Invocation
+from ..system import ClientFactory
+from . import operations
+from .clients import KafkaClient, LinKvClient, PlainClient, TxnClient
+
+
+@dataclass(frozen=True)
+class MaelstromWorkload:
+    """One of them.
+
+    Attributes:
+        asks: what is asked until the time limit.
+        client: how it is asked.
+        check: judges a history, given the consistency models that are asked for.
+        final: what each node is asked after it had time to recover, given all that was asked before.
+        converges: whether the verdict rests on those last answers.
+        has_models: whether consistency models can be asked for.
+        timeout_ns: how long a client waits.
+    """
+
+    asks: Callable[[operations.KeyPool], Iterator[Invocation]]
+    client: ClientFactory
+    check: Callable[[History, str | None], Verdict]
+    final: Callable[[Sequence[Invocation]], list[Invocation]] | None = None
+    converges: bool = False
+    has_models: bool = False
+    timeout_ns: int = 5 * SECOND
+
+
+def _set(add: str, element: str, elements: str) -> MaelstromWorkload:
+    client = partial(PlainClient, {add: element}, {"read": (elements, list)})
+    return MaelstromWorkload(
+        partial(operations.elements, add),
+        client,
+        lambda history, _: spread(add, history),
+        operations.final_read,
+        converges=True,
+    )
+
+
+def _counter(least: int) -> MaelstromWorkload:
+    client = partial(PlainClient, {"add": "delta"}, {"read": ("value", int)})
+    return MaelstromWorkload(
+        partial(operations.deltas, least),
+        client,
+        lambda history, _: FinalSums().check(history),
+        operations.final_read,
+        converges=True,
+    )
+
+
+def _transactions(write: str, model: str | None) -> MaelstromWorkload:
+    return MaelstromWorkload(
+        partial(operations.transactions, write), TxnClient, partial(consistent, model, STRICT), has_models=True
+    )
+
+
+WORKLOADS: Final[Mapping[str, MaelstromWorkload]] = {
+    "echo": MaelstromWorkload(
+        operations.echoes,
+        partial(PlainClient, {"echo": "echo"}, {"echo": ("echo", Any)}),
+        lambda history, _: Echo().check(history),
+    ),
+    "unique-ids": MaelstromWorkload(
+        operations.generates,
+        partial(PlainClient, {}, {"generate": ("id", Any)}),
+        lambda history, _: UniqueIds().check(history),
+    ),
+    "broadcast": _set("broadcast", "message", "messages"),
+    "g-set": _set("add", "element", "value"),
+    "g-counter": _counter(0),
+    "pn-counter": _counter(-5),
+    "lin-kv": MaelstromWorkload(
+        operations.registers, LinKvClient, partial(consistent, "cas-register", None), has_models=True, timeout_ns=SECOND
+    ),
+    "txn-list-append": _transactions("append", None),
+    "txn-rw-register": _transactions("w", "multi-register"),
+    "kafka": MaelstromWorkload(
+        operations.logs, KafkaClient, lambda history, _: Logs().check(history), operations.final_polls
+    ),
+}
+
+
+def workload_named(name: str) -> MaelstromWorkload:
+    """The workload of that name.
+
+    Raises:
+        UsageError: there is none.
+    """
+    if name not in WORKLOADS:
+        raise no_such("workload", name, WORKLOADS)
+    return WORKLOADS[name]
