@@ -1,0 +1,91 @@
+"""How much faster than the clock programs run in the simulator.
+
+    python benchmarks/programs.py [--seconds 60] [--rounds 3]
+
+Three nodes of the tests, ten operations a second each. Starts of processes are left aside: the time counts from the first
+answer to the last event before the time limit. The first figure is by the clock, and the best of all rounds. The second
+is by the processor time of the simulator and all nodes, less that of a run without operations: it suffers less from other
+work on the machine, and leaves out where nobody runs.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from time import perf_counter
+from typing import Any
+
+from upheld.checkers.verdict import word
+from upheld.harness.maelstrom.plans import Setup
+from upheld.harness.maelstrom.runs import run_program
+from upheld.harness.plan import Program
+from upheld.histories.event import Kind
+from upheld.histories.history import HistoryBuilder
+from upheld.impl.node import SECOND
+
+NODES = Path(__file__).resolve().parents[1] / "tests" / "harness" / "programs" / "nodes"
+
+
+class Timed(HistoryBuilder):
+    """Notes both times of each answer."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.times: list[tuple[float, float]] = []
+
+    def add(self, process: Any, kind: Kind, action: str, **told: Any) -> int:
+        """Append one event."""
+        if kind is Kind.OK:
+            self.times.append((told["time"] / SECOND, perf_counter()))
+        return super().add(process, kind, action, **told)
+
+
+def measure(workload: str, program: Program, seconds: int) -> tuple[float, float, str]:
+    """Times real time, by the clock and by the processor; and the verdict."""
+    used = []
+    for rate, limit_ns in ((0, 1), (30, seconds * SECOND)):
+        plan = Setup(workload=workload, program=program, nodes=3, rate=rate, limit_ns=limit_ns).plan(0)
+        before, history = sum(os.times()[:4]), Timed()
+        made = run_program(plan, history=history)
+        used.append(sum(os.times()[:4]) - before)
+    first, *_, last = (pair for pair in history.times if pair[0] < seconds)
+    return (last[0] - first[0]) / (last[1] - first[1]), seconds / max(0.01, used[1] - used[0]), word(made.verdict)
+
+
+def main() -> None:
+    """Print a line for each node whose language is here."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--rounds", type=int, default=3)
+    options = parser.parse_args()
+    with TemporaryDirectory() as folder:
+        if go := shutil.which("go"):
+            subprocess.run(
+                [go, "build", "-o", f"{folder}/counter", NODES / "counter.go"],
+                check=True,
+                env=os.environ | {"CGO_ENABLED": "0"},
+            )
+        print(f"{'node':<16}{'workload':<12}{'time':<9}{'by clock':>9}{'by CPU':>9}")
+        for name, workload, time, command in (
+            ("Python, threads", "echo", "preload", (sys.executable, "node.py", "echo")),
+            ("Python, threads", "lin-kv", "preload", (sys.executable, "node.py", "lin-kv")),
+            ("JavaScript", "broadcast", "preload", ("node", "broadcast.js")),
+            ("Go, static", "g-counter", "kernel", (f"{folder}/counter",)),
+        ):
+            if not shutil.which(command[0]):
+                print(f"{name:<16}is not installed")
+                continue
+            rounds = [
+                measure(workload, Program(command, time, str(NODES)), options.seconds) for _ in range(options.rounds)
+            ]
+            clock, processor, verdict = max(rounds)
+            print(f"{name:<16}{workload:<12}{time:<9}{clock:>8.0f}x{processor:>8.0f}x  {verdict}")
+
+
+if __name__ == "__main__":
+    main()
