@@ -39,6 +39,7 @@ nav:
       - node.md
       - pytest.md
       - story.md
+      - programs.md
       - stress.md
       - servers.md
       - exhaust.md

@@ -26,6 +26,8 @@ from .face import command, complain
 from .generate import generate
 from .listing import list_known
 from .live import live
+from .maelstrom import maelstrom
+from .node import node
 from .replay import replay
 from .report import report
 from .run import run
@@ -56,6 +58,8 @@ for name, function in (
     ("check", check),
     ("stress", stress),
     ("live", live),
+    ("maelstrom", maelstrom),
+    ("node", node),
     ("show", show),
     ("report", report),
     ("list", list_known),

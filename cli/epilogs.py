@@ -41,6 +41,8 @@ EXAMPLES: Final[Mapping[str, Mapping[str, str]]] = {
         "upheld report latest": "the newest failure, in a browser",
         "upheld report history.edn -o report.html": "a history of your own",
     },
+    "maelstrom": {"upheld maelstrom -w lin-kv --bin 'upheld node raft-kv'": "five processes"},
+    "node": {"upheld node raft-kv --mutant votes-twice": "a broken Raft, for Maelstrom"},
     "list": {
         "upheld list systems": "what can be put to the test",
         "upheld list mutants --matrix": "which claims catch which broken systems",

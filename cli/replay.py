@@ -10,6 +10,7 @@ import typer
 from .face import Face
 from .listing import registry_of
 from .live import LIVE, replay_live
+from .maelstrom import replay_program
 from .options import STORE, StoreOption
 from .status import Status, gravest, status_of
 from .stress import stress
@@ -41,7 +42,7 @@ def replay(
     although the code is the same.
     """
     from ..harness.campaigns.store import Store
-    from ..harness.plan import module_of
+    from ..harness.plan import module_of, read_plan
 
     if not plan.exists() and plan.suffix != ".json":
         plan = _plan_of(Store(store).find(str(plan)))
@@ -51,6 +52,8 @@ def replay(
         return stress(face, replay=plan, store=store)
     if (plan.parent / LIVE).is_file():
         return replay_live(face, plan, store)
+    if read_plan(plan).program:
+        return replay_program(face, plan, store)
     with face.progress(f"replaying {plan}"):
         registry = registry_of(modules or filter(None, [module_of(plan)]))
         replayed, answer = _replayed(plan, registry, store)

@@ -24,6 +24,8 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "deliver": ("message_id", "sender", "type"),
     "drop": ("message_id", "to", "why"),
     "timer": ("name",),
+    # programs
+    "misbehaved": ("how", "what"),
     # consensus
     "term": ("term",),
     "voted": ("term", "candidate"),

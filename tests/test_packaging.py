@@ -57,7 +57,12 @@ def test_every_file_of_the_rooms_is_installed(installed_files: list[str]) -> Non
 def test_nothing_is_installed_that_the_checkout_does_not_hold(installed_files: list[str]) -> None:
     ours = [path.removeprefix("upheld/") for path in installed_files if path.startswith("upheld/")]
     extra = {
-        path for path in ours if not (CHECKOUT / path).is_file() and "__pycache__" not in path and "_core" not in path
+        path
+        for path in ours
+        if not (CHECKOUT / path).is_file()
+        and "__pycache__" not in path
+        and "_core" not in path
+        and "_preload" not in path
     }
     assert extra == set()
 

@@ -13,7 +13,7 @@ from ...histories.errors import NondeterministicRun
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..plan import Expectation, Plan
-from ..shrinking.failure import NONE, Basis, Failure, reads_all, recovery_ns, sizes_kept
+from ..shrinking.failure import NONE, Basis, Failure, reads_all, recovery_ns, shown_at, sizes_kept
 from ..shrinking.shrink import Shrunk, shrink
 from ..simulator.run import Run, run_plan
 from .run_group import Property, RunGroup
@@ -121,7 +121,7 @@ class Reproduction:
         if isinstance(self.group.unbroken(self.asked, plan), Refuted):
             return None
         retrace = partial(run_plan, plan, self.group.system, trace="full")
-        return Failure(run, _shown_at(verdict, run), retrace=retrace, basis=self.basis)
+        return Failure(run, shown_at(verdict, run), retrace=retrace, basis=self.basis)
 
     def expected(self, run: Run) -> Expectation:
         """What a minimal plan says of its run."""
@@ -178,10 +178,3 @@ class Reproduction:
             return not isinstance(self.asked.judge(Evidence(untold, evidence.trace)), Refuted)
         except Exception:  # noqa: BLE001  # a checker may take the phases for granted
             return True
-
-
-def _shown_at(verdict: Refuted, run: Run) -> int:
-    """When all that the anomaly shows had happened."""
-    times = [note.time for note in verdict.anomaly.facts]
-    times += [at for op in verdict.anomaly.operations for at in (op.invoked_ns, op.completed_ns) if at is not None]
-    return max(times, default=run.ended_ns)

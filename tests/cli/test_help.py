@@ -26,6 +26,7 @@ def test_every_command_has_an_example() -> None:
 
 LONG = {
     "upheld verify",
+    "upheld maelstrom -w lin-kv --bin 'upheld node raft-kv'",
     "upheld verify raft-kv chat",
     "upheld run raft-kv --mutant votes-twice",
     "upheld run raft-kv --faults crash,loss --runs 20",

@@ -42,6 +42,9 @@ FILES = {
     "strange.txt": "0 invoke juggle 3\n0 ok juggle\n",
     "shared.py": "class Box:\n    def __init__(self):\n        self.value = 0\n\n    def read(self):\n"
     "        return self.value\n\n    def add(self, amount):\n        self.value = self.read() + amount\n",
+    "deaf.py": "import json, sys\nfor m in map(json.loads, sys.stdin):\n"
+    "    body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id'], 'echo': 'what?'}\n"
+    "    print(json.dumps({'dest': m['src'], 'body': body}), '{\"done\": true}', sep='\\n', flush=True)\n",
     "round.py": WHEEL.format("Upheld()"),
     "square.py": WHEEL.format('Refuted(Anomaly("corners", ("It has 4 corners.",)))'),
 }
@@ -65,6 +68,7 @@ SCREENS = {
     "replay-refuted": "replay latest",
     "stress-refuted": "stress shared.py:Box --model counter",
     "stress-upheld": "stress queue:Queue --model queue --call enqueue=put --call dequeue=get_nowait --runs 2",
+    "maelstrom-refuted": "maelstrom -w echo --bin 'python3 -S deaf.py' --node-count 1 --time-limit 1",
     "runs": "runs",
     "convert": "convert stale.txt stale.edn",
     "generate": "generate --operations 3",
