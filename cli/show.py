@@ -123,7 +123,7 @@ def _drawn(exhibit: Exhibit, view: View) -> RenderableType:
 
     from ..harness.modules import as_typed
     from ..reports.story import told
-    from ..reports.timeline import Timeline
+    from ..reports.timeline import DrawnHistory
     from ..reports.words import subject, tally, whole
 
     plan = exhibit.plan
@@ -134,5 +134,5 @@ def _drawn(exhibit: Exhibit, view: View) -> RenderableType:
         for verdict in exhibit.verdicts
         if verdict["verdict"] != "upheld"
     ]
-    drawing = Timeline(exhibit.history, marked=exhibit.marked, facts=exhibit.facts, view=view)
+    drawing = DrawnHistory(exhibit.history, marked=exhibit.marked, facts=exhibit.facts, view=view)
     return Group(drawing, Text(), *stories, whole(f"{as_typed(exhibit.path)}: {tally(words)}"))

@@ -106,7 +106,7 @@ def _drawn(subject: str, verdict: dict[str, Any], found: Stressed) -> Renderable
 
     from ..reports.answers import short_replay
     from ..reports.story import told
-    from ..reports.timeline import Timeline
+    from ..reports.timeline import DrawnHistory
     from ..reports.words import to_type
 
     parts: list[RenderableType] = [told(subject, verdict)]
@@ -114,5 +114,5 @@ def _drawn(subject: str, verdict: dict[str, Any], found: Stressed) -> Renderable
         parts += [Text("replay it:"), to_type(short_replay(found.folder))]
     if found.history is not None and verdict["anomaly"]:
         marked = verdict["anomaly"]["operations"]
-        parts += [Text(), Timeline(found.history, marked=marked)]
+        parts += [Text(), DrawnHistory(found.history, marked=marked)]
     return Group(*parts)

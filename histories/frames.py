@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from .codecs.codec import Draft
 from .codecs.headings import Headings
-from .codecs.parts import Rows, Table
+from .codecs.parts import ColumnTable, Rows
 from .codecs.record_parts import Records
 from .codecs.rows import add_table
 from .errors import UsageError
@@ -53,7 +53,7 @@ def add_frame(frame: Any, draft: Draft) -> None:
     if len(sizes) > 1:
         raise UsageError(f"columns of {' and '.join(map(str, sorted(sizes)))} rows are no table")
     part = Rows(columns=told, lines=range(1, max(sizes, default=0) + 1))
-    add_table(Table(headings, lambda: iter([part]), is_text=False, dates=draft.dates), draft)
+    add_table(ColumnTable(headings, lambda: iter([part]), is_text=False, dates=draft.dates), draft)
 
 
 def _columns(frame: Any) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from ..claims.verification import Replayed
 from ..harness.modules import as_typed
 from .exhaustive import searched_claims
 from .findings import by_reason, by_telling, doubts, failures, other_code, telling, words_of_claim, words_of_finding
-from .timeline import Timeline
+from .timeline import DrawnHistory
 from .words import SIGNS, STYLES, Headed, counted, indented, plain, subject, tally, to_type, verdict_word
 
 STORY_LINES: Final = 10
@@ -83,7 +83,7 @@ def replay_answer(replayed: Replayed) -> RenderableType:
     marked = {operation.invocation for anomaly in anomalies for operation in anomaly.operations}
     facts = [note for anomaly in anomalies for note in anomaly.facts]
     if anomalies:
-        parts += [Text(), Timeline(history, marked=marked, facts=facts)]
+        parts += [Text(), DrawnHistory(history, marked=marked, facts=facts)]
     return Group(*parts)
 
 

@@ -17,7 +17,7 @@ LASTING_UNTIL_END: Final = ("crash", "kill", "partition", "pause")
 
 
 @dataclass
-class Fault:
+class ShownFault:
     """One fault.
 
     Attributes:
@@ -49,9 +49,9 @@ class Fault:
         return self.end is None and self.action.removeprefix("start-") in LASTING_UNTIL_END
 
 
-def faults_in(events: Iterable[Event]) -> list[Fault]:
+def faults_in(events: Iterable[Event]) -> list[ShownFault]:
     """The faults that these events of nemeses tell of, in the order in which they began."""
-    found: list[Fault] = []
+    found: list[ShownFault] = []
     for event in _without_echoes(events):
         value = None if isinstance(event.value, Missing) else event.value
         ended = [fault for fault in found if fault.end is None and fault.action in _ended_by(event.action)]
@@ -59,7 +59,7 @@ def faults_in(events: Iterable[Event]) -> list[Fault]:
         for fault in same[:1] or ended:
             fault.end = event.index
         if not ended and not event.action.startswith(("undo-", "stop")):
-            found.append(Fault(event.action, value, event.index))
+            found.append(ShownFault(event.action, value, event.index))
     return found
 
 

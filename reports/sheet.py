@@ -9,7 +9,7 @@ from rich.text import Text
 
 from ..histories.event import PHASES, Event, Missing
 from .columns import NO_ANSWER, Column, Owners, columns_of, fitted
-from .faults import Fault
+from .faults import ShownFault
 from .words import counted, plain, shortened
 
 LIGHT: Final = "┌│└"
@@ -48,7 +48,7 @@ class Sheet:
     """
 
     def __init__(
-        self, owners: Owners, marked: frozenset[int], shown: Sequence[Event], faults: Sequence[Fault], width: int
+        self, owners: Owners, marked: frozenset[int], shown: Sequence[Event], faults: Sequence[ShownFault], width: int
     ) -> None:
         self._owners, self._marked, self._width = owners, marked, width
         seen = [event for event in shown if event.index in owners]
@@ -161,4 +161,4 @@ def _across(event: Event) -> str:
         return plain(f"═ {PHASE_WORDS.get(event.action, event.action)}")
     value = None if isinstance(event.value, Missing) else event.value
     begun = event.action.removeprefix("undo-").removeprefix("stop-")
-    return plain(f"═ {Fault(begun, value, event.index).name}" + (" ends" if begun != event.action else ""))
+    return plain(f"═ {ShownFault(begun, value, event.index).name}" + (" ends" if begun != event.action else ""))

@@ -82,7 +82,7 @@ EVERYTHING: Final = View()
 
 
 @dataclass(frozen=True)
-class Timeline:
+class DrawnHistory:
     """The history, drawn as wide as there is room.
 
     Attributes:

@@ -13,7 +13,7 @@ _TRIES: Final = 16
 """From how many edges of a cycle a shorter one is looked for."""
 
 
-class Graph:
+class Predecessors:
     """Edges by where they end; paths are lists of edge numbers. Every search is O(rows + edges)."""
 
     def __init__(self, rows: int, before: Numbers, after: Numbers) -> None:

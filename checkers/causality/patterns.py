@@ -15,7 +15,7 @@ import numpy as np
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from .order import Precedence, joined
 from .past import CausalOrder, Edges, Relation, Why, real_time_edges
-from .paths import Graph
+from .paths import Predecessors
 
 
 @dataclass(frozen=True)
@@ -73,10 +73,10 @@ class Web:
         return self.relation.is_cyclic
 
     @cached_property
-    def graph(self) -> Graph:
+    def graph(self) -> Predecessors:
         """For paths and cycles."""
         before, after = joined(self.relation.edges)
-        return Graph(self.relation.rows, before, after)
+        return Predecessors(self.relation.rows, before, after)
 
     def cycle(self) -> tuple[Edge, ...]:
         """A short cycle; it begins where a step of another kind does."""

@@ -16,7 +16,7 @@ from ...histories.values import Value, identity, to_json
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .log_state import Change, is_same
+from .log_state import LogChange, is_same
 from .replicas import LogProperty
 
 
@@ -40,7 +40,7 @@ class Agreement(LogProperty):
         super()._begin()
         self._first: dict[str, dict[Any, _Decision]] = {source: {} for source in self.looks_at}
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; each decision in it is held against the first one of its slot."""
         match note.kind:
             case "applied" if note.facts[2] is not None:

@@ -10,7 +10,7 @@ from ...histories.values import identity
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import Change, Configuration, Held, Log, Quorum
+from .log_state import Configuration, Held, Log, LogChange, Quorum
 from .paxos import ballot_of
 from .replicas import LogProperty
 
@@ -44,7 +44,7 @@ class Durable(LogProperty):
         self._acknowledged: dict[tuple[int, int], _Acknowledged] = {}
         self._settled: Configuration | None = None
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; an acknowledgement is judged now, and again whenever a disk loses it or the members change."""
         if note.kind == "acknowledged" and change.quorum is not None:
             return self._acknowledge(note, change.quorum)

@@ -9,7 +9,7 @@ from ...histories.values import Value
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import Change, Held, Quorum
+from .log_state import Held, LogChange, Quorum
 from .replicas import LogProperty
 
 
@@ -202,7 +202,7 @@ class CommitByQuorum(LogProperty):
         super()._begin()
         self._highest = 0
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; what a leader commits is judged."""
         if note.kind != "committed":
             return None

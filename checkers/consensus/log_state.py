@@ -32,10 +32,10 @@ def is_same(left: Value, right: Value) -> bool:
     return same(left, right)
 
 
-class Prefix(msgspec.Struct, frozen=True, eq=False):
+class LogPrefix(msgspec.Struct, frozen=True, eq=False):
     """A log up to and including one entry. Two logs are the same up to there exactly when they share this object."""
 
-    below: Prefix | None
+    below: LogPrefix | None
     index: int
     term: int
     command: Value
@@ -45,21 +45,21 @@ class Prefixes:
     """Every prefix that some node is known to have held, each of them once."""
 
     def __init__(self) -> None:
-        self._above: dict[tuple[Prefix | None, int, int], list[Prefix]] = {}
-        self._of_entry: dict[tuple[int, int], Prefix | None] = {}
+        self._above: dict[tuple[LogPrefix | None, int, int], list[LogPrefix]] = {}
+        self._of_entry: dict[tuple[int, int], LogPrefix | None] = {}
 
-    def above(self, below: Prefix | None, index: int, term: int, command: Value) -> Prefix:
+    def above(self, below: LogPrefix | None, index: int, term: int, command: Value) -> LogPrefix:
         """The prefix that ends with this entry, above that one."""
         alike = self._above.setdefault((below, index, term), [])
         for known in alike:
             if is_same(known.command, command):
                 return known
-        found = Prefix(below, index, term, command)
+        found = LogPrefix(below, index, term, command)
         alike.append(found)
         self._of_entry[index, term] = None if (index, term) in self._of_entry else found
         return found
 
-    def of(self, index: int, term: int) -> Prefix | None:
+    def of(self, index: int, term: int) -> LogPrefix | None:
         """The one prefix that ends with the entry of this index and term; None when there is none, or more than one."""
         return self._of_entry.get((index, term))
 
@@ -74,7 +74,7 @@ class Held(msgspec.Struct, frozen=True):
     term: int
     command: Value
     note: Note
-    prefix: Prefix | None
+    prefix: LogPrefix | None
 
     def is_same_entry(self, other: Held) -> bool:
         """Whether both are the same entry: index, term and command."""
@@ -173,7 +173,7 @@ class Quorum(msgspec.Struct, frozen=True):
     leads: Note | None
 
 
-class Change(msgspec.Struct, frozen=True):
+class LogChange(msgspec.Struct, frozen=True):
     """What a note did to the log of its node, and how things stand then.
 
     `placed` are the entries that it put there (and those above, whose prefixes may have changed), `lost` the known entries
@@ -197,4 +197,4 @@ class Change(msgspec.Struct, frozen=True):
     settled: Configuration | None = None
 
 
-UNCHANGED: Final = Change()
+UNCHANGED: Final = LogChange()

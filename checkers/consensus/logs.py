@@ -9,7 +9,7 @@ from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import to_json
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import Change, Held, Log, Prefix
+from .log_state import Held, Log, LogChange, LogPrefix
 from .replicas import LogProperty
 
 
@@ -26,7 +26,7 @@ class LeaderAppendOnly(LogProperty):
         super()._begin()
         self._leads: dict[str, Note] = {}
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; what a leader does to its log is judged."""
         kind = note.kind
         if kind == "leads":
@@ -51,7 +51,7 @@ def _is_in_higher_term(note: Note, *, than: Note) -> bool:
     return note.kind in {"term", "voted", "restored"} and number(note, "term") > number(than, "term")
 
 
-def _rewrites(leads: Note, note: Note, change: Change) -> Anomaly:
+def _rewrites(leads: Note, note: Note, change: LogChange) -> Anomaly:
     deed = "overwrites" if note.kind == "appended" else "deletes"
     headline = (
         f"{note.node} leads in term {number(leads, 'term')}, and {deed} its log from index {change.lost_from} on:"
@@ -76,7 +76,7 @@ class LogMatching(LogProperty):
         super()._begin()
         self._first: dict[tuple[int, int], Held] = {}
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; each entry put into a log is held against the first of its index and term."""
         for held in change.placed:
             self.judged += 1
@@ -122,7 +122,7 @@ def _two_prefixes(first: Held, second: Held, last: Note) -> Anomaly:
     )
 
 
-def _lowest_difference(left: Prefix | None, right: Prefix | None) -> tuple[Prefix | None, Prefix | None]:
+def _lowest_difference(left: LogPrefix | None, right: LogPrefix | None) -> tuple[LogPrefix | None, LogPrefix | None]:
     """The entries at the lowest index where two logs differ; None for a log that has none there."""
     lefts, rights = _entries(left), _entries(right)
     for index in sorted({*lefts, *rights}):
@@ -132,7 +132,7 @@ def _lowest_difference(left: Prefix | None, right: Prefix | None) -> tuple[Prefi
     return None, None
 
 
-def _entries(prefix: Prefix | None) -> Mapping[int, Prefix]:
+def _entries(prefix: LogPrefix | None) -> Mapping[int, LogPrefix]:
     entries = {}
     while prefix is not None:
         entries[prefix.index] = prefix
@@ -140,7 +140,7 @@ def _entries(prefix: Prefix | None) -> Mapping[int, Prefix]:
     return entries
 
 
-def _describe(entry: Prefix | None) -> str:
+def _describe(entry: LogPrefix | None) -> str:
     if entry is None:
         return "a log that has nothing there"
     return f"{to_json(entry.command)} of term {entry.term} at index {entry.index}"
@@ -180,7 +180,7 @@ class LeaderCompleteness(LogProperty):
         self._elections: list[_Election] = []
         self._highest_term = 0
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; commits are held against elections, and elections against commits."""
         if change.elected is not None:
             return self._elect(_Election(number(note, "term"), note, change.elected))
@@ -217,7 +217,7 @@ class KeepsAcknowledged(LeaderCompleteness):
     looks_at = ("acknowledged", "leads", "appended")
     settled = "acknowledged"
 
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; elections are held against the acknowledgements before them."""
         if change.elected is not None:
             return super().examine(note, change)

@@ -8,7 +8,7 @@ from typing import Final
 from ...histories.trace import Note
 from ...histories.values import Value
 from ..runs.notes import number
-from .log_state import UNCHANGED, Change, Configurations, Held, Log, Prefix, Prefixes, is_same
+from .log_state import UNCHANGED, Configurations, Held, Log, LogChange, LogPrefix, Prefixes, is_same
 
 NOTHING: Final = range(0)
 
@@ -58,7 +58,7 @@ class Replica:
 
     # --- what its notes say
 
-    def append(self, note: Note) -> Change:
+    def append(self, note: Note) -> LogChange:
         """Put the entry of an `appended` note in its place, and nothing else: whoever deletes what is above, notes it."""
         index, term, command = number(note, "index"), number(note, "term"), note.facts[2]
         there = self.log.get(index)
@@ -67,39 +67,39 @@ class Replica:
         if self._committed >= index:
             self._committed = index - 1
         if not self._indices or index > self._indices[-1]:
-            return Change((self._put(index, term, command, note),))
+            return LogChange((self._put(index, term, command, note),))
         above = [held for held in self._take(index) if held is not there]
         placed = [self._put(index, term, command, note)]
         placed += [self._put(held.index, held.term, held.command, held.note) for held in above]
         if there is None:
-            return Change(tuple(placed))
-        return Change(placed=tuple(placed), lost=(there,), lost_from=index)
+            return LogChange(tuple(placed))
+        return LogChange(placed=tuple(placed), lost=(there,), lost_from=index)
 
-    def truncate(self, first: int) -> Change:
+    def truncate(self, first: int) -> LogChange:
         """Take away everything from this index on."""
         had = self.last_index
         self.unknown = range(self.unknown.start, max(self.unknown.start, min(self.unknown.stop, first)))
         lost = self._take(first)
         self._committed, self.snapshot_index = min(self._committed, first - 1), min(self.snapshot_index, first - 1)
         self.configurations.unsettle(first)
-        return Change(lost=tuple(lost), lost_from=first) if lost or had >= first else UNCHANGED
+        return LogChange(lost=tuple(lost), lost_from=first) if lost or had >= first else UNCHANGED
 
-    def commit(self, last: int) -> Change:
+    def commit(self, last: int) -> LogChange:
         """Take in that everything up to this index is committed."""
         if last <= self._committed:
             return UNCHANGED
         begin, end = bisect_right(self._indices, self._committed), bisect_right(self._indices, last)
         self._committed = last
         self.configurations.settle(last)
-        return Change((), (), None, tuple(self._held[begin:end]), self.term) if begin < end else UNCHANGED
+        return LogChange((), (), None, tuple(self._held[begin:end]), self.term) if begin < end else UNCHANGED
 
-    def compact(self, index: int) -> Change:
+    def compact(self, index: int) -> LogChange:
         """Take in that a snapshot stands for the log up to this index; what nobody had noted there is there, too."""
         self._stand_up_to(index)
         self._fill(index)
         return UNCHANGED
 
-    def install(self, note: Note) -> Change:
+    def install(self, note: Note) -> LogChange:
         """Take in a snapshot from elsewhere: the log goes on above its last entry, or, where it has another one, is gone.
 
         Where nobody knows which entry it has there, nobody knows what is above it either.
@@ -117,9 +117,9 @@ class Replica:
             return UNCHANGED
         lost_from = min([index + 1, *(held.index for held in lost)])
         self._committed = min(self._committed, lost_from - 1)
-        return Change(lost=tuple(lost), lost_from=lost_from)
+        return LogChange(lost=tuple(lost), lost_from=lost_from)
 
-    def restore(self, last_index: int, snapshot_index: int = 0) -> Change:
+    def restore(self, last_index: int, snapshot_index: int = 0) -> LogChange:
         """Keep everything up to this index; what is missing below it is unknown.
 
         So is what a snapshot stands for that nobody has noted: it may have come from elsewhere.
@@ -143,11 +143,11 @@ class Replica:
             self.leads = None
         self.term = term
 
-    def lead(self, note: Note) -> Change:
+    def lead(self, note: Note) -> LogChange:
         """Take in that it leads."""
         self.enter(number(note, "term"))
         self.leads = note
-        return Change(elected=self.at_present())
+        return LogChange(elected=self.at_present())
 
     def start(self) -> None:
         """Forget what an incarnation knows, and not what is on the disk."""
@@ -165,12 +165,12 @@ class Replica:
         if had < last:
             self.unknown = range(self.unknown.start if self.unknown else had + 1, last + 1)
 
-    def _replace(self, last: int, prefix: Prefix | None, note: Note) -> list[Held]:
+    def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[Held]:
         """Hold this prefix, or (None) something unknown up to an index, and nothing else; answers what was lost.
 
         The entry that was at that index is lost for certain: the new one there has another term.
         """
-        fresh: list[Prefix] = []
+        fresh: list[LogPrefix] = []
         self.unknown = NOTHING if prefix else range(1, last + 1)
         while prefix is not None and not ((held := self.log.get(prefix.index)) and held.prefix is prefix):
             fresh.append(prefix)
@@ -199,7 +199,7 @@ class Replica:
         self.log[held.index] = held
         return held
 
-    def _prefix(self, index: int, term: int, command: Value) -> Prefix | None:
+    def _prefix(self, index: int, term: int, command: Value) -> LogPrefix | None:
         below = self._held[-1] if self._held else None
         if below is not None and below.prefix is None:
             return None

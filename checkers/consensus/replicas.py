@@ -26,7 +26,7 @@ from ...histories.trace import LIFECYCLE, TRANSPORT, Note, Trace
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number
 from ..verdict import Anomaly
-from .log_state import UNCHANGED, Change, Configuration, Prefixes, Quorum
+from .log_state import UNCHANGED, Configuration, LogChange, Prefixes, Quorum
 from .replica import Replica
 
 
@@ -59,7 +59,7 @@ class Replicas:
         founders = self._founders or Configuration(0, tuple(self._replicas))
         return self[node].configurations.in_force() or (founders,)
 
-    def observe(self, note: Note) -> Change:
+    def observe(self, note: Note) -> LogChange:
         """Take in a note; answers what it did to the log of its node."""
         change = self._take_in(note)
         if change.lost_from is not None or note.kind in SETTLING:
@@ -68,7 +68,7 @@ class Replicas:
             change = self._with_quorum(note, change)
         return change
 
-    def _take_in(self, note: Note) -> Change:
+    def _take_in(self, note: Note) -> LogChange:
         replica = self._replicas.get(note.node) or self[note.node]
         take_in = CHANGES.get(note.kind)
         if not replica.is_silent and take_in is not None:
@@ -82,7 +82,7 @@ class Replicas:
         change = UNCHANGED if take_in is None else take_in(replica, note)
         return replace(change, lost=settled.lost, lost_from=settled.lost_from)
 
-    def _with_all_logs(self, note: Note, change: Change) -> Change:
+    def _with_all_logs(self, note: Note, change: LogChange) -> LogChange:
         settled = self[note.node].configurations.settled
         if settled is not None and (self._settled is None or settled.index > self._settled.index):
             self._settled = settled
@@ -93,7 +93,7 @@ class Replicas:
         all_logs = {node: replica.at_present() for node, replica in self._replicas.items()}
         return replace(change, all_logs=all_logs, settled=settled)
 
-    def _with_quorum(self, note: Note, change: Change) -> Change:
+    def _with_quorum(self, note: Note, change: LogChange) -> LogChange:
         index, replica = note.facts[0], self[note.node]
         if type(index) is not int:
             return change
@@ -116,7 +116,7 @@ SETTLING: Final = frozenset({"committed", "compacted", "installed", "restored", 
 """The notes by which a configuration may come to be known as committed."""
 
 
-def _settle(replica: Replica, note: Note) -> Change:
+def _settle(replica: Replica, note: Note) -> LogChange:
     """The first word of a node after its crash says what it came back with."""
     replica.is_silent = False
     is_restored = note.kind == "restored"
@@ -124,22 +124,22 @@ def _settle(replica: Replica, note: Note) -> Change:
     return replace(replica.restore(*kept), lost_from=max(kept) + 1)
 
 
-def _term(replica: Replica, note: Note) -> Change:
+def _term(replica: Replica, note: Note) -> LogChange:
     replica.enter(number(note, "term"))
     return UNCHANGED
 
 
-def _restored(replica: Replica, note: Note) -> Change:
+def _restored(replica: Replica, note: Note) -> LogChange:
     replica.enter(number(note, "term"))
     return replica.restore(number(note, "last_index"), number(note, "snapshot_index"))
 
 
-def _configured(replica: Replica, note: Note) -> Change:
+def _configured(replica: Replica, note: Note) -> LogChange:
     replica.configurations.go_by(note)
     return UNCHANGED
 
 
-CHANGES: Final[Mapping[str, Callable[[Replica, Note], Change]]] = {
+CHANGES: Final[Mapping[str, Callable[[Replica, Note], LogChange]]] = {
     "term": _term,
     "voted": _term,
     "leads": Replica.lead,
@@ -158,9 +158,9 @@ class _Latest:
     """The checkers of a run look at its trace one after the other, so one trace is enough to remember."""
 
     def __init__(self) -> None:
-        self._of: tuple[Trace, Sequence[Change]] = (Trace(), ())
+        self._of: tuple[Trace, Sequence[LogChange]] = (Trace(), ())
 
-    def __call__(self, trace: Trace) -> Sequence[Change]:
+    def __call__(self, trace: Trace) -> Sequence[LogChange]:
         """The change that each note of the trace made."""
         known, changes = self._of
         if known is not trace:
@@ -193,5 +193,5 @@ class LogProperty(SafetyProperty):
         return self.conclude()
 
     @abstractmethod
-    def examine(self, note: Note, change: Change) -> Anomaly | None:
+    def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in the next note, and what it did; answers the violation that it completes."""

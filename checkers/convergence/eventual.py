@@ -26,7 +26,7 @@ CHANGES: Final = (*LIFECYCLE, "posted", "delivered", "shown")
 
 
 @dataclass(frozen=True, slots=True)
-class Due:
+class DueMessage:
     """One acknowledged message at one node.
 
     Attributes:
@@ -80,16 +80,16 @@ class Delivered:
         dues = [due for due in self._dues(timeline, timeline.heal_ns, acknowledged) if due.shown or due.deadline < ends]
         return self._judge(dues, evidence.trace, timeline.heal_ns, ends)
 
-    def _dues(self, timeline: Timeline, heal_ns: int, acknowledged: Iterable[Operation]) -> Iterator[Due]:
+    def _dues(self, timeline: Timeline, heal_ns: int, acknowledged: Iterable[Operation]) -> Iterator[DueMessage]:
         trace = timeline.evidence.trace
         shown = _shown_for_good(trace)
         nodes = [node for node in trace.nodes if not timeline.is_dead(node)]
         for add in acknowledged:
             deadline = max(heal_ns, add.completed_ns or 0) + self.bound_ns
             for node in nodes:
-                yield Due(add, node, deadline, shown.get((node, identity(add.argument))))
+                yield DueMessage(add, node, deadline, shown.get((node, identity(add.argument))))
 
-    def _judge(self, dues: list[Due], trace: Trace, heal_ns: int, ends: int) -> Verdict:
+    def _judge(self, dues: list[DueMessage], trace: Trace, heal_ns: int, ends: int) -> Verdict:
         late = next((due for due in dues if due.is_late), None)
         missing = next((due for due in dues if due.shown is None), None)
         changed = next(note for note in reversed(trace) if note.kind in CHANGES)
@@ -111,7 +111,7 @@ class Delivered:
     def _undecided(reason: str) -> Undecided:
         return Undecided(reason, checker="delivered")
 
-    def _stuck(self, due: Due, trace: Trace, changed: Note, ends: int) -> Anomaly:
+    def _stuck(self, due: DueMessage, trace: Trace, changed: Note, ends: int) -> Anomaly:
         return Anomaly(
             kind="stuck",
             story=(
@@ -124,7 +124,7 @@ class Delivered:
             facts=tuple(_post(due, trace)),
         )
 
-    def _late(self, due: Due, trace: Trace) -> Anomaly:
+    def _late(self, due: DueMessage, trace: Trace) -> Anomaly:
         assert due.shown is not None
         return Anomaly(
             kind="late",
@@ -137,7 +137,7 @@ class Delivered:
         )
 
 
-def _about(dues: list[Due], heal_ns: int) -> dict[str, Any]:
+def _about(dues: list[DueMessage], heal_ns: int) -> dict[str, Any]:
     """What the verdict rests on. The time to converge counts from the heal or the acknowledgement, whichever is later."""
     taken = [due.shown.time - max(heal_ns, due.add.completed_ns or 0) for due in dues if due.shown]
     return {
@@ -177,14 +177,14 @@ def _shown_for_good(trace: Trace) -> dict[tuple[str, Hashable], Note]:
     return {(node, text): note for node, mine in shown.items() for text, note in mine.items()}
 
 
-def _post(due: Due, trace: Trace) -> list[Note]:
+def _post(due: DueMessage, trace: Trace) -> list[Note]:
     return [note for note in trace.of_kind("posted") if identity(note.fact("text")) == identity(due.add.argument)][:1]
 
 
-def _beginning(due: Due) -> tuple[str, ...]:
+def _beginning(due: DueMessage) -> tuple[str, ...]:
     ended = "" if due.add.completed_ns is None else f" at {milliseconds(due.add.completed_ns)}"
     return (f"{due.add} was acknowledged{ended}", f"Every node has to show it from {milliseconds(due.deadline)} on")
 
 
-def _named(due: Due) -> str:
+def _named(due: DueMessage) -> str:
     return to_json(due.add.argument)

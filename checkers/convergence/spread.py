@@ -18,7 +18,7 @@ from .quiescence import DECLARED, Quiescence
 from .states import Sums
 
 
-class Due(NamedTuple):
+class DueUpdate(NamedTuple):
     """An update that every replica has to have taken in.
 
     Attributes:
@@ -68,17 +68,17 @@ class TakenInEverywhere:
             return Undecided("no replica noted what it took in", is_vacuous=True, checker="taken-in-everywhere")
         return _judge(dues, trace, timeline, final)
 
-    def _dues(self, trace: Trace, until_ns: int, acknowledged: Mapping[Hashable, Operation]) -> Iterator[Due]:
+    def _dues(self, trace: Trace, until_ns: int, acknowledged: Mapping[Hashable, Operation]) -> Iterator[DueUpdate]:
         first: dict[Hashable, tuple[Value, Note]] = {}
         for note in trace.of_kind("merged"):
             for update in merged_updates(note):
                 first.setdefault(identity(update), (update, note))
         for name, (update, note) in first.items():
             if note.time <= until_ns:
-                yield Due(update, note, acknowledged.get(name))
+                yield DueUpdate(update, note, acknowledged.get(name))
         for name, operation in acknowledged.items():
             if name not in first:
-                yield Due(self.name_of(operation), None, operation)
+                yield DueUpdate(self.name_of(operation), None, operation)
 
 
 @dataclass(frozen=True)
@@ -114,7 +114,7 @@ class WithinSomeBound:
         return Refuted(Anomaly(kind="late", story=story, facts=(first, last)), **about)
 
 
-def _judge(dues: list[Due], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
+def _judge(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
     sums = Sums()
     for note in trace:
         sums.observe(note)
@@ -131,7 +131,7 @@ def _judge(dues: list[Due], trace: Trace, timeline: Timeline, final_ns: int) -> 
     return Upheld(**about)
 
 
-def _missing(due: Due, node: str, trace: Trace, final_ns: int) -> Anomaly:
+def _missing(due: DueUpdate, node: str, trace: Trace, final_ns: int) -> Anomaly:
     update = to_json(due.update)
     first = (
         f"{due.first.node} had taken in {update} at {milliseconds(due.first.time)}"
@@ -153,7 +153,7 @@ def _missing(due: Due, node: str, trace: Trace, final_ns: int) -> Anomaly:
     )
 
 
-def _last_contact(due: Due, node: str, trace: Trace) -> Note | None:
+def _last_contact(due: DueUpdate, node: str, trace: Trace) -> Note | None:
     """The last message that came to a replica from the one that had the update first; only a full trace tells."""
     delivered = (note for note in reversed(trace.of_kind("deliver")) if note.node == node)
     return next((note for note in delivered if due.first and note.fact("sender") == due.first.node), None)

@@ -63,7 +63,7 @@ class Lawful:
         return updates_inflate(changes, _join, tries_max=self.tries_max, copy=_itself)
 
 
-class Specification(Protocol):
+class CrdtChecker(Protocol):
     """Decides about an execution."""
 
     def check(self, execution: Execution, /) -> Verdict:
@@ -75,7 +75,7 @@ class Specification(Protocol):
 class Specified:
     """Decides whether each state shows readers what its specification says, given the updates that it has taken in."""
 
-    by: Specification
+    by: CrdtChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """The verdict."""

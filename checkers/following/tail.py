@@ -26,7 +26,7 @@ from ..linearizability.transitions import outcomes
 
 
 @dataclass(eq=False, slots=True)
-class Asked:
+class Followed:
     """An operation as far as it is known, with the places of its events; `outcome` is None while it is open."""
 
     invocation: Event
@@ -70,7 +70,7 @@ class Tail:
     """
 
     def __init__(self, model: Model[Any]) -> None:
-        self.operations: list[Asked] = []
+        self.operations: list[Followed] = []
         self.is_proving = False
         self._model, self._state = model, model.initial()
         self._is_container = isinstance(model, Queue) and is_shipped(model) and not model.initial()
@@ -102,7 +102,7 @@ class Tail:
         self.is_proving = self.is_proving or any(observed(case))
         return None if found.order is None else [*case.shards[0].invocation[[*found.order]].tolist()]
 
-    def _settle(self, order: dict[Asked, Form]) -> None:
+    def _settle(self, order: dict[Followed, Form]) -> None:
         """These operations took effect in this order, before all others."""
         rest = [each for each in self.operations if each not in order]
         states = [self._state]
@@ -113,7 +113,7 @@ class Tail:
         else:
             self._state, self.operations = states[0], rest
 
-    def _adding(self, elements: Sequence[Value], order: dict[Asked, Form]) -> Iterator[Asked]:
+    def _adding(self, elements: Sequence[Value], order: dict[Followed, Form]) -> Iterator[Followed]:
         """Operations that leave these elements, and end before all others begin.
 
         In a plain queue they overlap as they did, since it shows only much later which of two came first.
@@ -125,21 +125,21 @@ class Tail:
             last = max((each.ended for each in mine), default=0) + 1
             for each in mine:
                 ended = each.ended if each.outcome is Kind.OK else last
-                yield Asked(each.invocation, each.began - last - 1, ended - last - 1, Kind.OK, each.result)
+                yield Followed(each.invocation, each.began - last - 1, ended - last - 1, Kind.OK, each.result)
             return
         action = next(each for each in ("enqueue", "push", "push_back") if each in self._model.actions)
         key = next(iter(order)).invocation.key if elements else None
         for place, element in enumerate(elements, -len(elements)):
             event = Event(process=0, kind=Kind.INVOKE, action=action, key=key, value=element)
-            yield Asked(event, 2 * place, 2 * place + 1, Kind.OK)
+            yield Followed(event, 2 * place, 2 * place + 1, Kind.OK)
 
 
-def _says_nothing(asked: Asked) -> bool:
+def _says_nothing(asked: Followed) -> bool:
     """Whether it certainly took no effect, or was a read that nobody answered."""
     return asked.outcome is Kind.FAIL or (asked.outcome is Kind.INFO and asked.invocation.action in {*READS, "peek"})
 
 
-def _history(operations: Iterable[Asked], *, by_process: bool) -> tuple[History, dict[int, Asked]]:
+def _history(operations: Iterable[Followed], *, by_process: bool) -> tuple[History, dict[int, Followed]]:
     """Their events, and each by the index of its invocation."""
     events = [(each.began, number, Kind.INVOKE, each) for number, each in enumerate(operations)]
     events += [(each.ended, number, each.outcome, each) for _, number, _, each in events if each.outcome is not None]

@@ -9,7 +9,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Event, Kind, Missing, Process, may_be_client
 from ...histories.values import identity, same
 from ...specs.model import Call, Model, shard_of
-from .tail import Asked, Tail
+from .tail import Followed, Tail
 
 KEPT_MIN: Final = 16
 """So many operations of an object stay unsettled, however rarely it is used."""
@@ -26,7 +26,7 @@ class Tails:
     def __init__(self, model: Model[Any]) -> None:
         self.model, self._events, self.operations = model, 0, 0
         self._tails: dict[Hashable, Tail] = {}
-        self._open: dict[Process, tuple[Tail, Asked]] = {}
+        self._open: dict[Process, tuple[Tail, Followed]] = {}
         self._changed: dict[Tail, int] = {}
 
     def add(self, event: Event) -> None:
@@ -47,11 +47,11 @@ class Tails:
         argument = None if isinstance(event.value, Missing) else event.value
         name = identity(shard_of(self.model, Call(event.action, event.key, argument, event.process)))
         tail = self._tails.get(name) or self._tails.setdefault(name, Tail(self.model))
-        tail.operations.append(Asked(event, self._events))
+        tail.operations.append(Followed(event, self._events))
         self._open[event.process] = tail, tail.operations[-1]
         self.operations += 1
 
-    def _complete(self, event: Event, tail: Tail, asked: Asked) -> None:
+    def _complete(self, event: Event, tail: Tail, asked: Followed) -> None:
         if event.action != asked.invocation.action or not (event.key is None or same(event.key, asked.invocation.key)):
             raise MalformedHistory(f"process {event.process} completes what it has not invoked")
         asked.ended, asked.outcome = self._events, event.kind

@@ -16,7 +16,7 @@ from .invariant import Invariant, Look, malformed, quote, result_of
 # --- transactions as arrays of small steps: `["r", key, value]`, `["w", key, value]`, as Jepsen's workloads record them
 
 
-class Step(NamedTuple):
+class TransactionStep(NamedTuple):
     """One step of a transaction: `r` or `w` (or `read`, `write`), on a key; a read's value is what it returned."""
 
     action: str
@@ -24,7 +24,7 @@ class Step(NamedTuple):
     value: Value
 
 
-def transactions(history: History) -> Iterator[tuple[Operation, Sequence[Step]]]:
+def transactions(history: History) -> Iterator[tuple[Operation, Sequence[TransactionStep]]]:
     """Each operation whose argument is an array of steps, with its steps: as answered, or else as asked for.
 
     Raises:
@@ -38,12 +38,12 @@ def transactions(history: History) -> Iterator[tuple[Operation, Sequence[Step]]]
         yield operation, [_step(each, operation, history) for each in (steps if isinstance(steps, tuple) else (None,))]
 
 
-def _step(told: Value, operation: Operation, history: History) -> Step:
+def _step(told: Value, operation: Operation, history: History) -> TransactionStep:
     match told:
         case ("r" | "read", key, value):
-            return Step("r", key, value)
+            return TransactionStep("r", key, value)
         case ("w" | "write", key, value):
-            return Step("w", key, value)
+            return TransactionStep("w", key, value)
     hint = 'A transaction is an array of steps such as ["r","x",null] and ["w","x",1]'
     raise malformed(operation, history, "is no transaction of reads and writes", hint=hint)
 

@@ -19,7 +19,7 @@ from .grammar import KEY, VALUE, field, inside
 from .names import plain_name
 from .revision import Revision, Unclear
 from .shapes import NOTHING, Shapes
-from .workloads import Workload
+from .workloads import KnownWorkload
 
 LOOKS: Final = frozenset({"read", "get", "value", "count", "current", "total", "load", "fetch", "balance"})
 UP: Final = frozenset({"add", "increment", "inc", "incr", "increase", "incrby", "increment-by", "deposit", "hit"})
@@ -34,7 +34,7 @@ _NAME: Final = (*KEY, "counter", "name", "id", "account")
 _BY: Final = (*VALUE, "by", "n", "count")
 
 
-def counters(history: History, told: Counter | None = None) -> tuple[History, Workload] | None:
+def counters(history: History, told: Counter | None = None) -> tuple[History, KnownWorkload] | None:
     """The history with keys and amounts where the checkers expect them, and who judges it; None where it is of something else.
 
     Args:
@@ -55,9 +55,9 @@ def counters(history: History, told: Counter | None = None) -> tuple[History, Wo
     looks = [action for action, word in words.items() if not word.sign]
     model = SpokenCounter(words, MISSING if told is None or not told.initial() else told.initial())
     if told is not None or len(looks) > 1 or any(word.sign and word.answers != "nothing" for word in words.values()):
-        return understood, Workload("counter", note, model=model)
+        return understood, KnownWorkload("counter", note, model=model)
     ups, downs = (tuple(action for action, word in words.items() if word.sign == sign) for sign in (1, -1))
-    return understood, Workload(
+    return understood, KnownWorkload(
         "counter", note, model=model, checker=Sums(adds=ups, subtracts=downs, read=(*looks, "read")[0])
     )
 

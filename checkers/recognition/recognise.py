@@ -34,7 +34,7 @@ from .transactions import (
     with_plain_steps,
     words_of,
 )
-from .workloads import LOG, LONG_FORKS, Workload, guessed, recognised
+from .workloads import LOG, LONG_FORKS, KnownWorkload, guessed, recognised
 
 CELLS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """What is done to cells that hold one value each."""
@@ -175,7 +175,9 @@ def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | 
         workload = LOG
     elif not words <= READS_AND_WRITES:
         steps = ", ".join(sorted(words))
-        workload = Workload("transactions", problem=f"no checker for this yet: transactions that are made of {steps}")
+        workload = KnownWorkload(
+            "transactions", problem=f"no checker for this yet: transactions that are made of {steps}"
+        )
     else:
         workload = LONG_FORKS if look_for_long_forks(shapes) else guessed(Shapes(history))
     return Recognised(
@@ -189,5 +191,5 @@ def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | 
     )
 
 
-def _named(model: Model[Any]) -> Workload:
-    return Workload(model_name(model), model=model)
+def _named(model: Model[Any]) -> KnownWorkload:
+    return KnownWorkload(model_name(model), model=model)

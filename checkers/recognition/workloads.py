@@ -17,7 +17,7 @@ from ..verdict import Checker
 from .shapes import NOTHING, Shapes
 
 
-class Workload(NamedTuple):
+class KnownWorkload(NamedTuple):
     """What a history is about; the rest is as in `Recognised`."""
 
     name: str
@@ -32,73 +32,73 @@ _ONE_OR_ALL: Final = (
     "far. If it is one value, record it without the array"
 )
 
-LOG: Final = Workload("log", "taken for a log: its operations send and poll", checker=Logs())
-LONG_FORKS: Final = Workload(
+LOG: Final = KnownWorkload("log", "taken for a log: its operations send and poll", checker=Logs())
+LONG_FORKS: Final = KnownWorkload(
     "long forks",
     "taken for a search for long forks: each key is written once, and read with others",
     checker=LongFork(),
 )
 
 
-def recognised(shapes: Shapes) -> Workload | None:
+def recognised(shapes: Shapes) -> KnownWorkload | None:
     """The first workload whose operations look like these, if there is any."""
     return next(filter(None, (looks_like(shapes) for looks_like in _WORKLOADS)), None)
 
 
-def guessed(shapes: Shapes) -> Workload:
+def guessed(shapes: Shapes) -> KnownWorkload:
     """The simplest model that has these actions, or the question which one it is."""
     actions = sorted(shapes.actions)
     able = [name for name, model in MODELS.items() if model.actions.issuperset(actions)]
     named = ", ".join(actions)
     for name in able:
         if name not in UNGUESSED and actions:
-            return Workload(name, f"the model {name} was guessed from the actions {named}", model=MODELS[name]())
+            return KnownWorkload(name, f"the model {name} was guessed from the actions {named}", model=MODELS[name]())
     if not actions:
-        return Workload("", problem="the history holds no operation of a client")
+        return KnownWorkload("", problem="the history holds no operation of a client")
     if able:
         which = " or ".join(f"a {name}: say --model {name}" for name in able)
-        return Workload("", problem=f"nothing tells what {named} are done to. It could be {which}")
+        return KnownWorkload("", problem=f"nothing tells what {named} are done to. It could be {which}")
     problem = (
         f"no checker for this yet: nothing that upheld knows does {named}. `upheld list models` tells what it knows"
     )
-    return Workload("", problem=problem)
+    return KnownWorkload("", problem=problem)
 
 
-def _bank(shapes: Shapes) -> Workload | None:
+def _bank(shapes: Shapes) -> KnownWorkload | None:
     if "transfer" not in shapes.actions or not shapes.actions <= {"read", "transfer"}:
         return None
     if isinstance(shapes.history.header.initial, Map):
-        return Workload("bank", "taken for a bank: it transfers", model=Accounts(), checker=Bank())
+        return KnownWorkload("bank", "taken for a bank: it transfers", model=Accounts(), checker=Bank())
     note = "taken for a bank: it transfers. Nobody says what accounts held at first, so totals are compared"
-    return Workload("bank", note, checker=Bank())
+    return KnownWorkload("bank", note, checker=Bank())
 
 
-def _set(shapes: Shapes) -> Workload | None:
+def _set(shapes: Shapes) -> KnownWorkload | None:
     adds = shapes.actions - {"read"}
     if len(adds) != 1 or not adds <= {"add", "broadcast"} or not _shows(shapes, "read", tuple):
         return None
     (add,) = adds
     checker = Set(adds=(add,)) if _reads_come_last(shapes) else SetFull(adds=(add,))
-    return Workload("set", f"taken for a set: reads answer with arrays of what {add} was given", checker=checker)
+    return KnownWorkload("set", f"taken for a set: reads answer with arrays of what {add} was given", checker=checker)
 
 
-def _elements(shapes: Shapes) -> Workload | None:
+def _elements(shapes: Shapes) -> KnownWorkload | None:
     """A set whose elements come and go, or are looked for."""
     if not shapes.actions <= ElementSet.actions or not shapes.actions & {"contains", "remove"}:
         return None
     tells = any(answer is False for answer in shapes.shown("add", "remove"))
     note = "taken for a set: elements are added, and removed or looked for"
-    return Workload("set", note, model=ElementSet(tells=tells))
+    return KnownWorkload("set", note, model=ElementSet(tells=tells))
 
 
-def _writes(shapes: Shapes) -> Workload | None:
+def _writes(shapes: Shapes) -> KnownWorkload | None:
     """Values that are written side by side, and read all at once."""
     if shapes.actions != {"write", "read"} or not _shows(shapes, "read", tuple) or tuple in shapes.arguments("write"):
         return None
     if not _list_writes(shapes):
-        return Workload("register", problem=_ONE_OR_ALL)
+        return KnownWorkload("register", problem=_ONE_OR_ALL)
     note = "taken for a set of writes, whose order is judged: reads answer with arrays of what was written"
-    return Workload("set of writes", note, checker=WriteOrder())
+    return KnownWorkload("set of writes", note, checker=WriteOrder())
 
 
 def _list_writes(shapes: Shapes) -> bool:
@@ -108,54 +108,58 @@ def _list_writes(shapes: Shapes) -> bool:
     return len(written) == 1 or any(len(each) > 1 and each <= written for each in shown)
 
 
-def _lists(shapes: Shapes) -> Workload | None:
+def _lists(shapes: Shapes) -> KnownWorkload | None:
     """Lists that values are appended to, in place of the strings of a key-value store."""
     if "append" not in shapes.actions or shapes.arguments("append") <= NOTHING | {str}:
         return None
     if shapes.actions <= {"append", "get"} and _shows(shapes, "get", tuple):
         note = "taken for a list: reads answer with arrays of what was appended"
-        return Workload("append-list", note, model=AppendList(read="get"))
-    return Workload("lists", problem="no checker for this yet: lists that are written or read in other ways than whole")
+        return KnownWorkload("append-list", note, model=AppendList(read="get"))
+    return KnownWorkload(
+        "lists", problem="no checker for this yet: lists that are written or read in other ways than whole"
+    )
 
 
-def _counter(shapes: Shapes) -> Workload | None:
+def _counter(shapes: Shapes) -> KnownWorkload | None:
     if shapes.actions != {"add", "read"} or not _shows(shapes, "read", int):
         return None
     if not shapes.arguments("add") <= NOTHING | {int}:
         return None
-    return Workload("counter", "taken for a counter: numbers are added, and reads answer with a number", model=Sum())
+    return KnownWorkload(
+        "counter", "taken for a counter: numbers are added, and reads answer with a number", model=Sum()
+    )
 
 
-def _queue(shapes: Shapes) -> Workload | None:
+def _queue(shapes: Shapes) -> KnownWorkload | None:
     if not shapes.actions or not shapes.actions <= {"enqueue", "dequeue", "drain"}:
         return None
     if "drain" in shapes.actions:
-        return Workload(
+        return KnownWorkload(
             "queue", "taken for a queue that is drained: all that was put in comes out", checker=TotalQueue()
         )
     note = "taken for a queue that keeps no order; --model queue asks for first in, first out"
-    return Workload("queue", note, checker=Queue())
+    return KnownWorkload("queue", note, checker=Queue())
 
 
-def _unique_ids(shapes: Shapes) -> Workload | None:
+def _unique_ids(shapes: Shapes) -> KnownWorkload | None:
     if shapes.actions != {"generate"}:
         return None
     if not shapes.results("generate").isdisjoint(NOTHING):
-        return Workload("unique ids", problem="some answers do not say which identifier was given out")
+        return KnownWorkload("unique ids", problem="some answers do not say which identifier was given out")
     parts = [part for told in shapes.shown("generate") if isinstance(told, tuple) for part in {*map(identity, told)}]
     if len({*parts}) < len(parts):
         question = (
             "some answers are arrays with a part in common: is each one identifier, or several? Record ids as text"
         )
-        return Workload("unique ids", problem=question)
-    return Workload("unique ids", "taken for a source of unique ids: it only generates", checker=UniqueIds())
+        return KnownWorkload("unique ids", problem=question)
+    return KnownWorkload("unique ids", "taken for a source of unique ids: it only generates", checker=UniqueIds())
 
 
-def _echo(shapes: Shapes) -> Workload | None:
-    return Workload("echo", "taken for an echo", checker=Echo()) if shapes.actions == {"echo"} else None
+def _echo(shapes: Shapes) -> KnownWorkload | None:
+    return KnownWorkload("echo", "taken for an echo", checker=Echo()) if shapes.actions == {"echo"} else None
 
 
-_WORKLOADS: Final[Sequence[Callable[[Shapes], Workload | None]]] = (
+_WORKLOADS: Final[Sequence[Callable[[Shapes], KnownWorkload | None]]] = (
     _bank,
     _set,
     _elements,

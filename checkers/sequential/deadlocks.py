@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from ..reads_from.reading import Naming, operations_of
 from ..reads_from.traced import ReadsFrom
 from ..verdict import Anomaly
-from .scheduling import Deadlock, Wait
+from .scheduling import Deadlock, Dependency
 
 
 def involved(deadlock: Deadlock) -> list[int]:
@@ -35,7 +35,7 @@ class _Teller(Naming):
         for waiting, wait in deadlock.waits.items():
             yield f"  {self.name(waiting)} comes after {self.names(wait.others, 'or')}{self.reason(waiting, wait)}"
 
-    def reason(self, waiting: int, wait: Wait) -> str:
+    def reason(self, waiting: int, wait: Dependency) -> str:
         match wait.why:
             case "session":
                 return f" in session {self.session(waiting)}"

@@ -24,7 +24,7 @@ class Placeable(NamedTuple):
     writes: Sequence[int]
 
 
-class Wait(NamedTuple):
+class Dependency(NamedTuple):
     """Why a transaction comes after at least one of `others`, as long as it comes after all that are `supposed` to be before it."""
 
     why: Literal["session", "read", "overwrite", "learnt"]
@@ -37,7 +37,7 @@ class Wait(NamedTuple):
 class Deadlock:
     """Transactions that wait for each other, so that not all of `early` can come before all of `late`."""
 
-    waits: Mapping[int, Wait]
+    waits: Mapping[int, Dependency]
     early: Sequence[int]
     late: Sequence[int]
     number: int
@@ -94,25 +94,25 @@ class _Placing:
                     return found
         return list(self.placed)[1:]
 
-    def wait(self, each: int) -> Wait | None:
+    def wait(self, each: int) -> Dependency | None:
         """Why it cannot be placed now; a reason that supposes nothing comes first."""
         self.steps += 1
         told, placed = self.transactions[each], self.placed
         if told.previous is not None and told.previous not in placed:
-            return Wait("session", (told.previous,))
+            return Dependency("session", (told.previous,))
         for _, source in told.reads:
             if source not in placed:
-                return Wait("read", (source,))
+                return Dependency("read", (source,))
         waits = []
         for key in told.writes:
             version = self.versions[key][-1]
             if (reader := self.reader(key, version, but=each)) is not None:
-                waits.append(Wait("overwrite", (reader,), () if version == INITIAL else (version,)))
+                waits.append(Dependency("overwrite", (reader,), () if version == INITIAL else (version,)))
         for lesson in self.lessons.get(each, ()):
             self.steps += 1
             others = [other for other in lesson.early if other != each]
             if all(map(placed.__contains__, others)) and not any(map(placed.__contains__, lesson.late)):
-                waits.append(Wait("learnt", lesson.late, others, lesson))
+                waits.append(Dependency("learnt", lesson.late, others, lesson))
         return min(waits, key=lambda wait: len(wait.supposed) + len(wait.others), default=None)
 
     def reader(self, key: int, version: int, *, but: int) -> int | None:
@@ -126,7 +126,7 @@ class _Placing:
 
     def untangle(self, first: int) -> int | Deadlock:
         """Of all that a transaction waits for, however indirectly: one that can be placed, or else why none can."""
-        waits, reached = dict[int, Wait](), [first]
+        waits, reached = dict[int, Dependency](), [first]
         for each in reached:
             if each not in waits:
                 if (wait := self.wait(each)) is None:

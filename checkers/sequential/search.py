@@ -25,7 +25,7 @@ from ..reads_from.traced import INITIAL, Numbers
 from .layout import Layout
 
 
-class Clash(NamedTuple):
+class ViewClash(NamedTuple):
     """Why a view has no order: `before` comes before the read, which returned `after`, and after that as well.
 
     `after` is INITIAL where the read returned what was there at first. `before` is the reader where it is itself that comes
@@ -52,7 +52,7 @@ class View:
     reader: Numbers
     key: int | None
     pairs: Numbers
-    clash: Clash | None
+    clash: ViewClash | None
 
 
 def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[View]:
@@ -98,7 +98,7 @@ def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | No
     for (key, reader), (pairs, clash) in zip(readers, found, strict=False):
         shown = pairs.reshape(-1, 3)
         shown[:, 2] = by_reader[shown[:, 2]]
-        stopped = None if clash is None else Clash(clash[0], clash[1], int(by_reader[clash[2]]))
+        stopped = None if clash is None else ViewClash(clash[0], clash[1], int(by_reader[clash[2]]))
         yield View(reader, key, shown, stopped)
 
 
@@ -134,7 +134,7 @@ class Saturation:
         clash = next((found for found in self._clashes() if found is not None), None)
         return View(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), clash)
 
-    def _clashes(self) -> Iterator[Clash | None]:
+    def _clashes(self) -> Iterator[ViewClash | None]:
         for at in range(len(self.reader)):
             yield self._advance(at)
             self._soil(at)
@@ -181,7 +181,7 @@ class Saturation:
     def _reads(self, row: int) -> Iterator[tuple[int, int, int]]:
         return (each for each in self.layout.reads.get(row, ()) if self.key is None or each[1] == self.key)
 
-    def _advance(self, at: int) -> Clash | None:
+    def _advance(self, at: int) -> ViewClash | None:
         """The next transaction of the reader: after the last one, and after the writes that it read."""
         row, mine = self.reader[at], self.own[at]
         if at:
@@ -190,7 +190,7 @@ class Saturation:
             if source != INITIAL:
                 clock = self._clock(source)
                 if self._holds(clock, row):
-                    return Clash(row, source, read)
+                    return ViewClash(row, source, read)
                 np.maximum(mine, clock, out=mine)
         np.maximum(mine, self._joined(self._given(row)), out=mine)
         self.done = at + 1
@@ -198,7 +198,7 @@ class Saturation:
 
     # --- reads
 
-    def _check(self, at: int) -> Clash | None:
+    def _check(self, at: int) -> ViewClash | None:
         """Each write that comes before a read comes before the one that the read returned."""
         row = self.reader[at]
         counts = self.own[at].tolist()
@@ -210,7 +210,7 @@ class Saturation:
                     continue
                 clock = self._clock(before)
                 if known is None or self._holds(clock, source):
-                    return Clash(before, source, read)
+                    return ViewClash(before, source, read)
                 known = np.maximum(known, clock)
                 self.pairs.append((before, source, read))
                 self._add(source, known)

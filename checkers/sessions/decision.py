@@ -19,7 +19,7 @@ from ..reads_from.reading import findings, minimal_anomaly, not_applicable, prov
 from ..reads_from.traced import NotApplicable, Outside, ReadsFrom, part_of
 from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .execution import LIMIT, Contradiction, Explanation, Outcome, explain
+from .execution import LIMIT, Outcome, SessionClash, Visibility, explain
 from .guarantees import MODELS, Guarantees, Scope, combinations
 from .lists import TooMany
 from .steps import Steps
@@ -68,7 +68,7 @@ def _verdict(
     found = judging.outcome(wanted, scope)
     if isinstance(found, TooMany):
         return Undecided(str(found), **about)
-    if isinstance(found, Contradiction):
+    if isinstance(found, SessionClash):
         fewest, anomaly = judging.smallest(wanted, scope, found)
         if (excused := judging.excuse(wanted, scope, anomaly)) is not None:
             return Undecided(excused, **about)
@@ -143,9 +143,9 @@ class Judging:
     def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooMany:
         """Whether the guarantees hold, worked out or known already; of reads without oddities."""
         for (known, where), found in self._known.items():
-            if isinstance(found, Explanation) and where in {scope, "global"} and wanted <= known:
+            if isinstance(found, Visibility) and where in {scope, "global"} and wanted <= known:
                 return found
-            if isinstance(found, Contradiction) and where == scope and known <= wanted:
+            if isinstance(found, SessionClash) and where == scope and known <= wanted:
                 return found
         try:
             found = explain(self.steps, wanted, scope, limit=self.limit)
@@ -154,16 +154,16 @@ class Judging:
         self._known[wanted, scope] = found
         return found
 
-    def fewest(self, wanted: Guarantees, scope: Scope, found: Contradiction) -> tuple[Guarantees, Contradiction]:
+    def fewest(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> tuple[Guarantees, SessionClash]:
         """The fewest of the guarantees that are refuted already, and why; `found` is why all of them are."""
         for fewer in combinations(weak=not (wanted.together or wanted.joined)):
             if fewer <= wanted and fewer != wanted:
                 outcome = self.outcome(fewer, scope)
-                if isinstance(outcome, Contradiction):
+                if isinstance(outcome, SessionClash):
                     return fewer, outcome
         return wanted, found
 
-    def smallest(self, wanted: Guarantees, scope: Scope, found: Contradiction) -> tuple[Guarantees, Anomaly]:
+    def smallest(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> tuple[Guarantees, Anomaly]:
         """The fewest guarantees that are refuted, as the fewest operations show it; `found` is why all of them are.
 
         With one of these operations less, other guarantees may be refuted still; then that is the answer.
@@ -180,7 +180,7 @@ class Judging:
                 continue
             smaller = Judging(rest, outside=self.outside, limit=self.limit)
             again = None if smaller.oddity else smaller.outcome(wanted, scope)
-            if isinstance(again, Contradiction):
+            if isinstance(again, SessionClash):
                 return smaller.smallest(wanted, scope, again)
         return fewest, anomaly
 
@@ -188,20 +188,18 @@ class Judging:
         """What would explain the operations of an anomaly, where not all is known; see `excuses`."""
 
         def holds(other: ReadsFrom) -> bool:
-            return not other.oddities and isinstance(
-                explain(Steps(other), wanted, scope, limit=self.limit), Explanation
-            )
+            return not other.oddities and isinstance(explain(Steps(other), wanted, scope, limit=self.limit), Visibility)
 
         return excuse(self.traced, anomaly.history, self.outside, holds)
 
-    def anomaly(self, wanted: Guarantees, scope: Scope, found: Contradiction) -> Anomaly:
+    def anomaly(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> Anomaly:
         """The contradiction as the fewest operations show it."""
 
         def find(part: ReadsFrom) -> Anomaly | None:
             if part.oddities:
                 return None
             outcome = explain(Steps(part), wanted, scope, limit=self.limit)
-            return tell(part, outcome, wanted) if isinstance(outcome, Contradiction) else None
+            return tell(part, outcome, wanted) if isinstance(outcome, SessionClash) else None
 
         if (wanted, scope) not in self._told:
             rows = involved(self.traced, found)

@@ -16,7 +16,7 @@ from typing import Final, TypeAlias
 import numpy as np
 
 from ..causality.order import Precedence
-from ..causality.paths import Graph
+from ..causality.paths import Predecessors
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees, Scope
 from .lists import Lists, Sight
@@ -41,7 +41,7 @@ Ways: TypeAlias = tuple[tuple[Hop, ...], ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Contradiction:
+class SessionClash:
     """Why there is no explanation; the ways are looked for when somebody asks for them.
 
     Attributes:
@@ -68,7 +68,7 @@ class Contradiction:
 
 
 @dataclass(frozen=True, eq=False)
-class Explanation:
+class Visibility:
     """How it holds: what each reader sees, and for each scope an order of the writes.
 
     Attributes:
@@ -82,7 +82,7 @@ class Explanation:
     readers: tuple[Numbers, ...]
 
 
-Outcome: TypeAlias = Contradiction | Explanation
+Outcome: TypeAlias = SessionClash | Visibility
 
 
 def explain(steps: Steps, wanted: Guarantees, scope: Scope, *, limit: int = LIMIT) -> Outcome:
@@ -94,7 +94,7 @@ def explain(steps: Steps, wanted: Guarantees, scope: Scope, *, limit: int = LIMI
     visible = steps.visible(wanted)
     precedence = Precedence(steps.size, [(visible.before, visible.after)])
     if precedence.is_cyclic:
-        return Contradiction(partial(_cycle, steps, visible, visible, precedence.order, steps.row))
+        return SessionClash(partial(_cycle, steps, visible, visible, precedence.order, steps.row))
     sight = Sight(steps, wanted, precedence)
     found = _passed_over(sight, limit)
     return _arbitrate(sight, visible, found, scope)
@@ -152,7 +152,7 @@ def _arbitrate(sight: Sight, visible: Edges, found: _Found, scope: Scope) -> Out
     if is_initial.any():
         at = int(np.flatnonzero(is_initial)[np.argmin(found.conflicts.read[is_initial])])
         read, row = int(found.conflicts.read[at]), int(found.row[found.conflicts.before[at]])
-        return Contradiction(partial(_overlooked, steps, visible, row, read), read)
+        return SessionClash(partial(_overlooked, steps, visible, row, read), read)
     reader = traced.reads[found.conflicts.read, 0]
     todo = [steps.readers.rows] if scope == "global" else _by_session(traced, steps.readers.rows)
     orders, explained = list[Numbers](), list[Numbers]()
@@ -166,11 +166,11 @@ def _arbitrate(sight: Sight, visible: Edges, found: _Found, scope: Scope) -> Out
             if scope == "local" and (views := _views(traced, readers)):
                 todo += views
                 continue
-            return Contradiction(partial(_cycle, steps, visible, chosen, order, found.row))
+            return SessionClash(partial(_cycle, steps, visible, chosen, order, found.row))
         nodes = order[np.isin(order, steps.writers.node[steps.writers.rows])]
         orders.append(steps.row[nodes])
         explained.append(readers)
-    return Explanation(sight, tuple(orders), tuple(explained))
+    return Visibility(sight, tuple(orders), tuple(explained))
 
 
 def _by_session(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
@@ -194,19 +194,19 @@ def _views(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
 
 def _cycle(steps: Steps, visible: Edges, chosen: Edges, order: Numbers, row: Numbers) -> tuple[tuple[Hop, ...], Ways]:
     """A short cycle of the chosen edges, and how the writes in it that reads passed over came to be seen."""
-    cycle = Graph(len(row), chosen.before, chosen.after).cycle(order)
+    cycle = Predecessors(len(row), chosen.before, chosen.after).cycle(order)
     hops = tuple(_hops(steps, chosen, cycle, row))
-    ways = Graph(steps.size, visible.before, visible.after)
+    ways = Predecessors(steps.size, visible.before, visible.after)
     seen = (_way(steps, visible, ways, hop.before, hop.read) for hop in hops if hop.why == "conflict")
     return hops, tuple(dict.fromkeys(seen))
 
 
 def _overlooked(steps: Steps, visible: Edges, writer: int, read: int) -> tuple[tuple[Hop, ...], Ways]:
     """No cycle, and how a read of the initial value came to see a write."""
-    return (), (_way(steps, visible, Graph(steps.size, visible.before, visible.after), writer, read),)
+    return (), (_way(steps, visible, Predecessors(steps.size, visible.before, visible.after), writer, read),)
 
 
-def _way(steps: Steps, visible: Edges, ways: Graph, writer: int, read: int) -> tuple[Hop, ...]:
+def _way(steps: Steps, visible: Edges, ways: Predecessors, writer: int, read: int) -> tuple[Hop, ...]:
     """A shortest way on which a write came to be seen by a read that did not return it."""
     begin, end = int(steps.writers.node[writer]), int(steps.readers.node[steps.traced.reads[read, 0]])
     path = ways.path(begin, end)

@@ -50,7 +50,7 @@ def joined(*parts: Edges) -> Edges:
 
 
 @dataclass(frozen=True, eq=False)
-class Kept:
+class RowsOfKind:
     """The rows of one kind, readers or writers: their nodes, and the nodes that stand for those of the session so far.
 
     Attributes:
@@ -82,7 +82,7 @@ class Steps:
         self.size = first + len(self.writers.rows) + len(self.writers.sums)
         self.row = self._rows()
 
-    def _kept(self, of_kind: Numbers, first: int) -> Kept:
+    def _kept(self, of_kind: Numbers, first: int) -> RowsOfKind:
         traced, by_session = self.traced, self._by_session
         is_kept = np.zeros(len(traced), dtype=np.bool_)
         is_kept[of_kind] = True
@@ -101,7 +101,7 @@ class Steps:
         sums = begin + np.arange(len(sum_rows))
         with_it = so_far.copy()
         with_it[sum_rows] = sums
-        return Kept(rows, node, so_far, with_it, sums, sum_rows)
+        return RowsOfKind(rows, node, so_far, with_it, sums, sum_rows)
 
     def _rows(self) -> Numbers:
         row = np.full(self.size, -1)
@@ -141,7 +141,7 @@ class Steps:
             parts.append(self._following())
         return joined(*parts)
 
-    def _gathered(self, kept: Kept) -> Edges:
+    def _gathered(self, kept: RowsOfKind) -> Edges:
         """From each one, and from those so far, to those so far with it."""
         before = np.concatenate((kept.node[kept.sum_rows], kept.so_far[kept.sum_rows]))
         return edges(before, np.concatenate((kept.sums, kept.sums)), "gather")

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from ..reads_from.reading import Naming, operations_of
 from ..reads_from.traced import INITIAL, ReadsFrom
 from ..verdict import Anomaly
-from .execution import Contradiction, Hop
+from .execution import Hop, SessionClash
 from .guarantees import Guarantees
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ _KINDS: Final = {"wr": "wr", "conflict": "conflict"}
 """Kinds of edges; all others come from the order of a session."""
 
 
-def involved(traced: ReadsFrom, found: Contradiction) -> list[int]:
+def involved(traced: ReadsFrom, found: SessionClash) -> list[int]:
     """The transactions that show it by themselves."""
     hops = [*found.cycle, *(hop for way in found.seen for hop in way)]
     reads = {hop.read for hop in hops} | {found.initial}
@@ -29,7 +29,7 @@ def involved(traced: ReadsFrom, found: Contradiction) -> list[int]:
     return sorted(rows - {INITIAL})
 
 
-def tell(traced: ReadsFrom, found: Contradiction, wanted: Guarantees) -> Anomaly:
+def tell(traced: ReadsFrom, found: SessionClash, wanted: Guarantees) -> Anomaly:
     """The anomaly. Its story names operations by the number of the event that began them."""
     teller = _Teller(traced, wanted)
     rows = involved(traced, found)
@@ -80,7 +80,7 @@ class _Teller(Naming):
         is_strong = self.wanted.together if which == "ordered" else self.wanted.joined
         return f"who sees {after} sees that, too, and " if is_strong else ""
 
-    def end(self, found: Contradiction) -> str:
+    def end(self, found: SessionClash) -> str:
         names = (
             " and ".join(name.replace("-", " ") for name in self.wanted.names)
             or "a transaction that is seen as a whole"
@@ -89,12 +89,12 @@ class _Teller(Naming):
             return f"{self._missed(found)}: {names} cannot hold"
         return f"So each of these writes is ordered before itself: {names} cannot hold"
 
-    def _missed(self, found: Contradiction) -> str:
+    def _missed(self, found: SessionClash) -> str:
         reader = self.name(int(self.traced.reads[found.initial, 0]))
         over = self.name(found.seen[0][0].before)
         return f"So {reader} saw the write of {over}, and read what was there{self.key(found.initial)} at first, before any write"
 
-    def graph(self, found: Contradiction) -> nx.MultiDiGraph[Any]:
+    def graph(self, found: SessionClash) -> nx.MultiDiGraph[Any]:
         """What comes before what; where a read of the initial value saw a write, an edge (`rw`) from the one to the other."""
         import networkx as nx  # noqa: PLC0415  # heavy, and only a refutation needs it
 

@@ -10,7 +10,7 @@ import numpy.typing as npt
 
 from ...histories.history import History
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
-from .execution import Explanation
+from .execution import Visibility
 from .guarantees import Guarantees
 from .steps import lanes
 
@@ -30,7 +30,7 @@ class SessionWitness:
     """
 
     wanted: Guarantees
-    explanation: Explanation
+    explanation: Visibility
 
     def recheck(self, history: History) -> None:
         """Check it against the definition. O(n k²) for n reads and writes of k sessions.

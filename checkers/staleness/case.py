@@ -20,7 +20,7 @@ from .measure import came, entries
 from .registers import START, Clusters, Spans, by_register, clusters, must_be_plain, places, times
 from .regular import NOBODY, Reads, judged_reads, overlaps_a_write
 from .tell import tell_future, tell_stale
-from .witness import Sources
+from .witness import ReadSources
 
 
 @dataclass(frozen=True, eq=False)
@@ -163,10 +163,10 @@ class RegisterHistory:
         reader, key, _ = self.traced.reads.T
         return np.flatnonzero(~overlaps_a_write(self.traced, self.places, self.traced.keys, key, reader))
 
-    def sources(self, rows: Numbers) -> Sources:
+    def sources(self, rows: Numbers) -> ReadSources:
         """Where these reads are from."""
         reader, _, source = self.traced.reads[rows].T
         reads, _ = entries(self.traced, reader)
         sources = np.full(len(source), START)
         sources[source != INITIAL], outside = entries(self.traced, source[source != INITIAL])
-        return Sources(reads, sources, self.traced.started_as, outside)
+        return ReadSources(reads, sources, self.traced.started_as, outside)

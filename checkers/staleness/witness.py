@@ -147,7 +147,7 @@ class Arbitration:
 
 
 @dataclass(frozen=True, eq=False)
-class Sources:
+class ReadSources:
     """Which write every read returned: reads, and the source of each, START for what was there at first.
 
     Reads that nothing is demanded of are not in it.

@@ -15,7 +15,7 @@ from .mapping import Event, Map
 from .validate import Validator, begun
 
 
-class Change(NamedTuple):
+class LogMutation(NamedTuple):
     """Some events of a log, in words, and what stands in their place."""
 
     what: str
@@ -54,21 +54,21 @@ def power(mapping: Map, events: Sequence[Event], *, count: int, seed: int = 0) -
     return Power(noticed, tuple(missed))
 
 
-def _is_noticed(validator: Validator, change: Change, rest: Sequence[Event]) -> bool:
+def _is_noticed(validator: Validator, change: LogMutation, rest: Sequence[Event]) -> bool:
     return not all(map(validator.fork().follow, [*change.after, *rest]))
 
 
-def _changes(validator: Validator, events: Sequence[Event], place: int) -> Iterator[Change]:
+def _changes(validator: Validator, events: Sequence[Event], place: int) -> Iterator[LogMutation]:
     """What can be changed at an event so that it makes a difference, if only that it is no behaviour any more."""
     event, number = events[place], place + 1
-    found = [Change(f"event {number:,} twice", [event], [event, event])]
+    found = [LogMutation(f"event {number:,} twice", [event], [event, event])]
     if place + 1 < len(events):  # a log without its end is a behaviour, too
         both = [event, events[place + 1]]
-        found.append(Change(f"event {number:,} left out", [event], []))
-        found.append(Change(f"events {number:,} and {number + 1:,} in the other order", both, both[::-1]))
+        found.append(LogMutation(f"event {number:,} left out", [event], []))
+        found.append(LogMutation(f"events {number:,} and {number + 1:,} in the other order", both, both[::-1]))
     shown = validator.mapping.shown(event, next(iter(validator.states)))
     found += [
-        Change(f"{name} of event {number:,} one higher", [event], [{**event, name: event[name] + 1}])
+        LogMutation(f"{name} of event {number:,} one higher", [event], [{**event, name: event[name] + 1}])
         for name in shown
         if type(event.get(name)) is int
     ]

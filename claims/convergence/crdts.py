@@ -12,7 +12,7 @@ from ...checkers.convergence.states import StronglyConvergent
 from ...checkers.crdt.counters import Counter
 from ...checkers.crdt.lists import StrongList
 from ...checkers.crdt.maps import EachKey
-from ...checkers.crdt.noted import Lawful, Specification, Specified
+from ...checkers.crdt.noted import CrdtChecker, Lawful, Specified
 from ...checkers.crdt.registers import LastWriterWins, MultiValue
 from ...checkers.crdt.sets import AddWins, ObservedRemove, TwoPhase
 from ...checkers.verdict import Judge, on_trace
@@ -143,7 +143,7 @@ class Type(NamedTuple):
 
     name: str
     shows: str
-    specification: Specification
+    specification: CrdtChecker
     killers: tuple[str, ...]
     source: str = STUDY
 

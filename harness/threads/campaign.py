@@ -21,7 +21,7 @@ from .coverage import Coverage
 from .plan import Script, StressPlan, draw, read_stress_plan, script_of, write_stress_plan
 from .preparation import prepared
 from .subject import Invoke
-from .testbed import Seen, Testbed, noted
+from .testbed import JudgedRun, Testbed, noted
 from .verdicts import history_of
 
 SYSTEM: Final = "stress"
@@ -97,7 +97,7 @@ def stress(
     """
     with prepared(factory, model, calls or {}, invoke) as testbed:
 
-        def made(number: int, *, is_usual: bool = False) -> Seen:
+        def made(number: int, *, is_usual: bool = False) -> JudgedRun:
             dice = Luck(stream(seed, "stress", str(number)))
             program = draw(testbed.subject, dice, threads=threads, operations=operations)
             return testbed.run(program, _luck(dice), is_usual=is_usual)
@@ -152,7 +152,7 @@ def _luck(dice: Dice) -> Script:
     return lambda _operation, _step, threads: dice.choice(tuple(threads)) if dice.random() < rate else None
 
 
-def _simpler(seen: Seen, usual: Seen | None) -> Seen:
+def _simpler(seen: JudgedRun, usual: JudgedRun | None) -> JudgedRun:
     """Of two failures the one that is easier to follow, where only the second is one that this interpreter comes to."""
     if usual is None:
         return noted(seen, UNUSUAL)
@@ -160,7 +160,7 @@ def _simpler(seen: Seen, usual: Seen | None) -> Seen:
     return usual if usual_size <= size + 1 else noted(seen, LONGER)
 
 
-def _failed(seen: Seen, testbed: Testbed, runs: int, store: Path | None) -> Stressed:
+def _failed(seen: JudgedRun, testbed: Testbed, runs: int, store: Path | None) -> Stressed:
     """The failure, kept if there is a store."""
     assert isinstance(seen.verdict, Refuted), "only a failure is kept"
     history = history_of(seen.execution, testbed.subject.model)

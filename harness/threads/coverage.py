@@ -9,7 +9,7 @@ from ...checkers.verdict import Undecided, Upheld
 from ...histories.event import Kind, Missing
 from ...specs.model import acknowledgements, model_name
 from .subject import Subject
-from .testbed import Seen
+from .testbed import JudgedRun
 
 
 @dataclass
@@ -43,7 +43,7 @@ class Coverage:
     open: int = 0
     hanging: int = 0
 
-    def add(self, seen: Seen) -> None:
+    def add(self, seen: JudgedRun) -> None:
         """Take a run that did not fail into account."""
         execution = seen.execution
         self.runs += 1

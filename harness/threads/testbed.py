@@ -28,7 +28,7 @@ REPLAYS: Final = 3
 """So often a plan is run to see a failure again."""
 
 
-class Seen(NamedTuple):
+class JudgedRun(NamedTuple):
     """A run, and what is wrong with it.
 
     Attributes:
@@ -58,12 +58,12 @@ class Testbed:
     blank: StressPlan
     surroundings: Surroundings
 
-    def run(self, operations: Sequence[Asked], script: Script, *, is_usual: bool = False) -> Seen:
+    def run(self, operations: Sequence[Asked], script: Script, *, is_usual: bool = False) -> JudgedRun:
         """Run these operations, and check what the threads saw; `is_usual` as for a scheduler."""
         execution = self._execute(operations, script, is_usual=is_usual)
         verdict = check(execution, self.subject.model, self.wait_alone)
         plan = replace(self.blank, operations=tuple(operations), switches=tuple(execution.switches))
-        return Seen(plan, execution, verdict)
+        return JudgedRun(plan, execution, verdict)
 
     def _execute(self, operations: Sequence[Asked], script: Script, *, is_usual: bool = False) -> StressRun:
         self.surroundings.restore()
@@ -76,7 +76,7 @@ class Testbed:
         execution = self._execute(program, lambda *_: None)
         return len(execution.stuck) == len(waiting)
 
-    def rehearse(self) -> Seen:
+    def rehearse(self) -> JudgedRun:
         """Let one thread use the object alone, and learn by which exceptions it refuses; what fails even so, if anything.
 
         Raises:
@@ -97,7 +97,7 @@ class Testbed:
                 break
         return seen
 
-    def _rehearsed(self, program: Sequence[Asked]) -> Seen:
+    def _rehearsed(self, program: Sequence[Asked]) -> JudgedRun:
         mistakes: list[Raised] = []
         while True:
             seen = self.run(program, lambda _operation, _step, _threads: None)
@@ -117,12 +117,12 @@ class Testbed:
                 f"{described(wrong.error)}{wrong.where}. Name another method with --call, or translate with --invoke"
             ) from wrong.error
 
-    def shrink(self, seen: Seen) -> Seen:
+    def shrink(self, seen: JudgedRun) -> JudgedRun:
         """The same failure, made small; as it was, with a note, where its schedule does not show it again."""
         assert isinstance(seen.verdict, Refuted), "there is no failure to shrink"
         kind, is_usual = seen.verdict.anomaly.kind, self.is_usual(seen)
 
-        def again(plan: StressPlan) -> Seen:
+        def again(plan: StressPlan) -> JudgedRun:
             return self.run(plan.operations, script_of(plan.switches), is_usual=is_usual)
 
         def fails(plan: StressPlan) -> bool:
@@ -143,11 +143,11 @@ class Testbed:
         self.run(plan.operations, lambda operation, step, _threads: found.append((operation, step)))
         return found
 
-    def is_usual(self, seen: Seen) -> bool:
+    def is_usual(self, seen: JudgedRun) -> bool:
         """Whether this interpreter may switch threads by itself wherever they were switched."""
         return all(place is None or self.points.at(place).is_usual for place in seen.execution.places)
 
-    def told(self, seen: Seen) -> Seen:
+    def told(self, seen: JudgedRun) -> JudgedRun:
         """The same, with who ran when at the end of its story."""
         if not isinstance(seen.verdict, Refuted):
             return seen
@@ -164,7 +164,7 @@ def _again(event: Event, *, thread: int, last: bool = False) -> Asked:
     return Asked(thread, event.action, event.key, None if isinstance(event.value, Missing) else event.value, last)
 
 
-def noted(seen: Seen, note: str) -> Seen:
+def noted(seen: JudgedRun, note: str) -> JudgedRun:
     """The same failure, with something that a reader should know."""
     assert isinstance(seen.verdict, Refuted), "there is no failure to tell about"
     return seen._replace(verdict=dataclasses.replace(seen.verdict, notes=(*seen.verdict.notes, note)))

@@ -26,7 +26,7 @@ WAITS_TO_BE_WOKEN: Final = threading.Condition.wait.__code__
 """All that `threading` and `queue` build waits here, as long as it does not wait for a lock."""
 
 
-class Turns(Protocol):
+class Switcher(Protocol):
     """Who decides which thread runs (see `scheduler.Scheduler`)."""
 
     points: Points
@@ -58,7 +58,7 @@ class Thread:
         is_away: it waits for something that nobody sees.
     """
 
-    def __init__(self, number: int, scheduler: Turns, body: Callable[[Thread], None]) -> None:
+    def __init__(self, number: int, scheduler: Switcher, body: Callable[[Thread], None]) -> None:
         self.number, self._scheduler, self._body = number, scheduler, body
         self.identity = self._native = 0
         self.operation, self.step = number if number < 0 else BETWEEN, 0

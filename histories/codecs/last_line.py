@@ -35,7 +35,7 @@ _VALUES: Final = frozenset({"key", "value", "expected", "result"})
 """The columns that hold values."""
 
 
-class Cut(NamedTuple):
+class TornWord(NamedTuple):
     """A word that may be a part of a longer one, and that one, where no other begins so; else ""."""
 
     word: str
@@ -46,7 +46,7 @@ class Cut(NamedTuple):
         return f"the last line is torn: {self.word} is taken for {self.whole}, since no other value begins so"
 
 
-def cut_word(line: str, event: Event, draft: Draft) -> Cut | None:
+def cut_word(line: str, event: Event, draft: Draft) -> TornWord | None:
     """The word at the end of a line that may be a part of a longer one; None where it is whole, or what it lacks says nothing.
 
     Args:
@@ -60,9 +60,11 @@ def cut_word(line: str, event: Event, draft: Draft) -> Cut | None:
     word = match[0].removeprefix(":")
     if word.startswith(_TIME):
         latest = max(int(part.time.max(initial=NO_TIME)) for part in draft.so_far())
-        return Cut(word, "") if event.time is not None and event.time < latest else None
+        return TornWord(word, "") if event.time is not None and event.time < latest else None
     if event.kind is Kind.INVOKE and event.action == word:
-        return None if word in PASSING_ON or any(word in part.actions for part in draft.so_far()) else Cut(word, "")
+        return (
+            None if word in PASSING_ON or any(word in part.actions for part in draft.so_far()) else TornWord(word, "")
+        )
     if event.kind is not Kind.OK or isinstance(event.value, Missing) or _spelt(event.value) != word:
         return None
     if _repeats(event, draft.so_far()):
@@ -91,7 +93,7 @@ def cut_cell(
     meaning: str | None,
     columns: Mapping[str, Sequence[str]],
     before: Callable[[], Iterable[Mapping[str, Iterable[str]]]] = tuple,
-) -> Cut | None:
+) -> TornWord | None:
     """The last cell of a table, which has this meaning, where it may have been longer.
 
     Args:
@@ -103,14 +105,14 @@ def cut_cell(
     if not last or meaning not in _VALUES | TIMES:
         return None
     if meaning in TIMES:  # digits were lost, unless it is the only one
-        return Cut(last, "") if len(last) < len(columns[meaning][-2:][0].strip()) else None
+        return TornWord(last, "") if len(last) < len(columns[meaning][-2:][0].strip()) else None
     rest = {name: columns[name][:-1] for name in _VALUES & columns.keys()}
     said = (each for part in chain(before(), (rest,)) for name in _VALUES & part.keys() for each in part[name])
     actions = dict.fromkeys(chain(columns["action"], *(part["action"] for part in before())))
     return cut_value(last, said, map(word_of, actions))
 
 
-def cut_value(word: str, said: Iterable[str], actions: Iterable[str]) -> Cut | None:
+def cut_value(word: str, said: Iterable[str], actions: Iterable[str]) -> TornWord | None:
     """The end of an answer that may have been a longer one, of which something else is to be said.
 
     Args:
@@ -121,7 +123,7 @@ def cut_value(word: str, said: Iterable[str], actions: Iterable[str]) -> Cut | N
     if word in _ALWAYS:
         return None
     if not {action.lower() for action in actions} <= PASSING_ON:
-        return Cut(word, "")
+        return TornWord(word, "")
     alike = set[str]()
     for each in chain(said, _ALWAYS):
         if each.startswith(word):
@@ -131,7 +133,7 @@ def cut_value(word: str, said: Iterable[str], actions: Iterable[str]) -> Cut | N
     if not alike - {word}:
         return None
     whole = alike.pop() if len(alike) == 1 else ""
-    return Cut(word, whole if _LAST_WORD.fullmatch(whole) else "")
+    return TornWord(word, whole if _LAST_WORD.fullmatch(whole) else "")
 
 
 def _spelt(value: Value) -> str:

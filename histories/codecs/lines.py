@@ -9,7 +9,7 @@ from typing import Final, TypeAlias
 from ..errors import MalformedHistory
 from ..sources import Source
 from .codec import Draft
-from .last_line import TORN, Cut, cut_word
+from .last_line import TORN, TornWord, cut_word
 
 Parse: TypeAlias = Callable[[bytes, int, Draft], None]
 AtOnce: TypeAlias = Callable[[Sequence[bytes], int, Draft], bool]
@@ -92,7 +92,7 @@ def _read_last(line: bytes, number: int, draft: Draft, parse: Parse, *, closed: 
     draft.leave_out(MalformedHistory(told, line=number, hint=TORN))
 
 
-def _cut(line: bytes, number: int, draft: Draft, parse: Parse) -> Cut | None:
+def _cut(line: bytes, number: int, draft: Draft, parse: Parse) -> TornWord | None:
     """The word at the end of a line without an end that may be a part of a longer one."""
     alone = Draft(draft.limits)
     parse(line, number, alone)

@@ -13,13 +13,13 @@ from .cells import is_empty
 from .codec import Draft
 from .operations import Operations
 from .outcomes import is_unanswered, outcome_named
-from .parts import Cells, Rows, Table
+from .parts import Cells, ColumnTable, Rows
 from .row_reader import RowReader, reads, wrong
 
 _ONE_CLOCK: Final = "Both times have to be of one clock, and in one unit"
 
 
-def add_operations(table: Table, draft: Draft) -> None:
+def add_operations(table: ColumnTable, draft: Draft) -> None:
     """Add the invocation and the completion of each row at their times.
 
     Rows with a broken cell are left out. Of an operation other than a read that may not be: others may have seen what it did, so
@@ -54,7 +54,7 @@ def _chosen(told: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:
     return {name: [column[row] for row in rows] for name, column in told.items()}
 
 
-def _unanswered_values(table: Table, draft: Draft) -> Collection[Value]:
+def _unanswered_values(table: ColumnTable, draft: Draft) -> Collection[Value]:
     found = set[Value]()
     for rows in table.parts():
         reader = RowReader(rows, table, draft)
@@ -69,7 +69,7 @@ class _Part:
         lost: of those that are broken the ones that may have taken effect, whatever their row says.
     """
 
-    def __init__(self, rows: Rows, table: Table, draft: Draft, before: int) -> None:
+    def __init__(self, rows: Rows, table: ColumnTable, draft: Draft, before: int) -> None:
         self._rows, self._draft, self._before = rows, draft, before
         self._reader = RowReader(rows, table, draft)
         self._columns = self._reader.columns

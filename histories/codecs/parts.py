@@ -30,7 +30,7 @@ class Rows(msgspec.Struct, kw_only=True):
     lines: Sequence[int]
 
 
-class Table:
+class ColumnTable:
     """A table in columns.
 
     Attributes:

@@ -8,7 +8,7 @@ from typing import Any
 from ..event import MISSING
 from .codec import Draft
 from .headings import Headings
-from .parts import Cells, Rows, Table
+from .parts import Cells, ColumnTable, Rows
 from .row_parts import KEPT, PART_ROWS
 from .rows import add_table
 
@@ -60,4 +60,4 @@ class Records:
                 yield Rows(columns=self.columns(headings, rows), lines=lines)
 
         self._shelf.put((self.rows, self.lines))
-        add_table(Table(headings, parts, is_text=self._is_text, dates=self._draft.dates), self._draft)
+        add_table(ColumnTable(headings, parts, is_text=self._is_text, dates=self._draft.dates), self._draft)

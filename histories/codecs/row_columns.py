@@ -12,7 +12,7 @@ from .cells import is_empty, value_of
 from .clocks import Clock
 from .codec import Draft
 from .headings import TIMES
-from .parts import Cells, Rows, Table
+from .parts import Cells, ColumnTable, Rows
 
 _MEETING: Final = frozenset({str, int, type(None), Missing})
 """Types whose values are equal only where they are the same."""
@@ -30,7 +30,7 @@ class Columns:
         broken: the rows with a cell that is not what it should be.
     """
 
-    def __init__(self, rows: Rows, table: Table, draft: Draft) -> None:
+    def __init__(self, rows: Rows, table: ColumnTable, draft: Draft) -> None:
         self._rows, self._table, self._draft = rows, table, draft
         self.size = len(rows.lines)
         self.broken: set[int] = set()

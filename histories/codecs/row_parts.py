@@ -8,7 +8,7 @@ from typing import Final
 from .cells import cell_of
 from .codec import Draft
 from .headings import Headings
-from .parts import Rows, Table
+from .parts import ColumnTable, Rows
 from .rows import add_table
 
 PART_ROWS: Final = 10_000
@@ -59,4 +59,4 @@ class TextRows:
         self._draft.notes[:] = dict.fromkeys(self._draft.notes)  # each part has the same ones
 
     def _add(self, parts: Callable[[], Iterator[Rows]]) -> None:
-        add_table(Table(self._headings, parts, is_text=True, dates=self._draft.dates), self._draft)
+        add_table(ColumnTable(self._headings, parts, is_text=True, dates=self._draft.dates), self._draft)

@@ -9,7 +9,7 @@ from ..event import MISSING, Missing, Process
 from ..values import Value
 from .cells import process_of, word_of
 from .codec import Draft
-from .parts import Cells, Rows, Table
+from .parts import Cells, ColumnTable, Rows
 from .row_columns import Columns
 
 READING: Final = frozenset({"read", "get", "r", "load", "fetch", "lookup", "query", "retrieve"})
@@ -26,7 +26,7 @@ class RowReader:
         columns: what their columns say.
     """
 
-    def __init__(self, rows: Rows, table: Table, draft: Draft) -> None:
+    def __init__(self, rows: Rows, table: ColumnTable, draft: Draft) -> None:
         self.rows, self.columns = rows, Columns(rows, table, draft)
         self._is_text = table.is_text
 

@@ -18,7 +18,7 @@ from ...histories.values import Value, thaw, to_json
 from ..columns import RETRIES
 from ..exhibit import Exhibit
 from ..faults import faults_in
-from .steps import Lanes, Steps
+from .steps import Lanes, PageSteps
 from .texts import visible
 
 
@@ -33,7 +33,7 @@ class _Drawing:
     def __init__(self, exhibit: Exhibit) -> None:
         self.exhibit, self.history = exhibit, exhibit.history
         self.lanes = Lanes(exhibit.history, exhibit.trace)
-        self.steps = Steps(exhibit.history, exhibit.trace)
+        self.steps = PageSteps(exhibit.history, exhibit.trace)
         self.texts = Table()
 
     def told(self) -> dict[str, Any]:

@@ -21,7 +21,7 @@ EXACT_MAX = 2**53
 """Up to here a browser's numbers are exact; times beyond it are those of a wall clock, and counted from the first."""
 
 
-class Steps:
+class PageSteps:
     """Every event of a history and every note of a trace, in the order in which they happened.
 
     Attributes:

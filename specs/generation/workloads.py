@@ -15,7 +15,7 @@ Ask: TypeAlias = Callable[[int, Value, int, Any], Call]
 """A call from twelve bits of luck, a key, a number that may be new, and the state of the object of that key."""
 
 
-class Workload(msgspec.Struct, frozen=True, kw_only=True):
+class CallMix(msgspec.Struct, frozen=True, kw_only=True):
     """How clients use the objects of a model.
 
     Attributes:
@@ -134,48 +134,48 @@ def _cache(luck: int, key: Value, number: int, held: Any) -> Call:  # noqa: ARG0
     return Call("put", key, number) if luck & 3 == 0 else Call("get", key)
 
 
-_QUEUE: Final = Workload(
+_QUEUE: Final = CallMix(
     ask=_waiting("enqueue", "dequeue"), change=lambda _, key, number, __: Call("enqueue", key, number)
 )
 
-_LOCK: Final = Workload(ask=_lock, change=lambda _, key, *__: Call("acquire", key))
+_LOCK: Final = CallMix(ask=_lock, change=lambda _, key, *__: Call("acquire", key))
 
-WORKLOADS: Final[Mapping[str, Workload]] = {
-    "register": Workload(ask=_register, read="read", change=lambda _, key, number, __: Call("write", key, number)),
-    "cas-register": Workload(
+WORKLOADS: Final[Mapping[str, CallMix]] = {
+    "register": CallMix(ask=_register, read="read", change=lambda _, key, number, __: Call("write", key, number)),
+    "cas-register": CallMix(
         ask=_cas_register, read="read", change=lambda _, key, number, __: Call("write", key, number)
     ),
-    "kv": Workload(ask=_kv, read="get", change=lambda _, key, number, __: Call("put", key, str(number))),
-    "lossy-map": Workload(ask=_lossy_map, read="get", change=lambda _, key, number, __: Call("set", key, number)),
-    "bank": Workload(
+    "kv": CallMix(ask=_kv, read="get", change=lambda _, key, number, __: Call("put", key, str(number))),
+    "lossy-map": CallMix(ask=_lossy_map, read="get", change=lambda _, key, number, __: Call("set", key, number)),
+    "bank": CallMix(
         ask=_bank, read="read", change=lambda _, key, *__: Call("transfer", key, _SAVING), initial=_BALANCES
     ),
-    "multi-register": Workload(
+    "multi-register": CallMix(
         ask=_multi_register,
         read="txn",
         read_argument=(("r", "x", None),),
         change=lambda _, key, number, __: Call("txn", key, (("w", "x", number),)),
     ),
-    "counter": Workload(ask=_counter, read="read", change=lambda _, key, __, held: Call("add", key, held + 1)),
+    "counter": CallMix(ask=_counter, read="read", change=lambda _, key, __, held: Call("add", key, held + 1)),
     "queue": _QUEUE,
     "priority-queue": _QUEUE,
     "bag": _QUEUE,
     "bounded-queue": _QUEUE,
     "blocking-queue": _QUEUE,
     "relaxed-queue": _QUEUE,
-    "deque": Workload(ask=_deque, change=lambda _, key, number, __: Call("push_back", key, number)),
-    "stack": Workload(ask=_waiting("push", "pop"), change=lambda _, key, number, __: Call("push", key, number)),
+    "deque": CallMix(ask=_deque, change=lambda _, key, number, __: Call("push_back", key, number)),
+    "stack": CallMix(ask=_waiting("push", "pop"), change=lambda _, key, number, __: Call("push", key, number)),
     "mutex": _LOCK,
     "owned-mutex": _LOCK,
     "reentrant-mutex": _LOCK,
     "fenced-mutex": _LOCK,
     "semaphore": _LOCK,
-    "set": Workload(ask=_set, read="read", change=lambda _, key, number, __: Call("add", key, number)),
-    "multiset": Workload(ask=_multiset, change=lambda _, key, number, __: Call("add", key, number)),
-    "log": Workload(ask=_log, change=lambda _, key, number, __: Call("append", key, number)),
-    "unique-ids": Workload(
+    "set": CallMix(ask=_set, read="read", change=lambda _, key, number, __: Call("add", key, number)),
+    "multiset": CallMix(ask=_multiset, change=lambda _, key, number, __: Call("add", key, number)),
+    "log": CallMix(ask=_log, change=lambda _, key, number, __: Call("append", key, number)),
+    "unique-ids": CallMix(
         ask=lambda _, key, *__: Call("generate", key), change=lambda _, key, *__: Call("generate", key)
     ),
-    "lru-cache": Workload(ask=_cache, read="get", change=lambda _, key, number, __: Call("put", key, number)),
+    "lru-cache": CallMix(ask=_cache, read="get", change=lambda _, key, number, __: Call("put", key, number)),
 }
 """For every model of `specs.objects.registry.MODELS`."""

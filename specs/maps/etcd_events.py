@@ -55,7 +55,7 @@ class Message(msgspec.Struct, rename="camel"):
     reject_hint: int
 
 
-class Change(msgspec.Struct):
+class MemberChange(msgspec.Struct):
     """One member that joins or leaves."""
 
     nid: int
@@ -65,7 +65,7 @@ class Change(msgspec.Struct):
 class ConfChange(msgspec.Struct):
     """A change that was asked for, or the members after one that was applied."""
 
-    changes: Annotated[list[Change], msgspec.Meta(max_length=1)] = []
+    changes: Annotated[list[MemberChange], msgspec.Meta(max_length=1)] = []
     newconf: list[int] = []
 
 

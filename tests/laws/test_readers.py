@@ -57,4 +57,4 @@ def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name, 
 
 
 def test_half_of_a_surrogate_pair_is_named_in_the_message() -> None:
-    assert "unknown type" in read(b'{:process 0, :type :invoke, :f :read}\n{:process 0, :type \\ud800, :f :read}\n')
+    assert "unknown type" in read(b"{:process 0, :type :invoke, :f :read}\n{:process 0, :type \\ud800, :f :read}\n")

@@ -12,7 +12,7 @@ from typing import Final
 
 from .operations import Core, Operations, Order
 from .ranks import Reversed, by_rank
-from .zones import Clash, Zone, ordered
+from .zones import Zone, ZoneClash, ordered
 
 PUT, APPEND, GET = range(3)
 
@@ -20,7 +20,7 @@ START: Final = 0
 """The chain that began with nothing. That of a put, or of what nobody saw, is one more than the operation's number."""
 
 
-class Contradiction(Exception):  # it is an answer, and no error
+class ChainClash(Exception):  # it is an answer, and no error
     """These operations cannot all have answered so."""
 
     def __init__(self, *operations: int) -> None:
@@ -36,7 +36,7 @@ def decide(operations: Operations) -> Order | Core | None:
         return None
     try:
         return Order(_Chains(operations, adder).order())
-    except Contradiction as found:
+    except ChainClash as found:
         return found.core
 
 
@@ -56,7 +56,7 @@ class _Chains:
         for get in gets:
             longest = self.longest[self.chain[get]]
             if self.seen_by(longest)[: len(self.seen_by(get))] != self.seen_by(get):
-                raise Contradiction(get, longest)
+                raise ChainClash(get, longest)
         for each in completed:
             self.chain.setdefault(each, each + 1)
 
@@ -69,7 +69,7 @@ class _Chains:
         for get in gets:
             seen = self.seen_by(get)
             if seen and seen[0] not in self.adder:
-                raise Contradiction(get)
+                raise ChainClash(get)
             first = self.adder[seen[0]] if seen else None
             begins_anew = first is not None and self.operations.deed[first] == PUT
             self.chain[get] = first + 1 if first is not None and begins_anew else START
@@ -84,9 +84,9 @@ class _Chains:
         for at, element in enumerate(self.seen_by(longest)):
             by = self.adder.get(element)
             if by is None or (self.operations.deed[by] == PUT) != (at == 0 and chain != START):
-                raise Contradiction(longest)
+                raise ChainClash(longest)
             if by in self.chain:
-                raise Contradiction(longest, self.longest[self.chain[by]])
+                raise ChainClash(longest, self.longest[self.chain[by]])
             self.chain[by], self.level[by] = chain, 2 * at + 1
 
     def order(self) -> list[int]:
@@ -96,15 +96,15 @@ class _Chains:
             members.setdefault(self.chain[each], []).append(each)
         chains = sorted(members)
         order = ordered([self.zone(chain, members[chain]) for chain in chains])
-        if isinstance(order, Clash):
-            raise Contradiction(*(each for at in order for each in self.extremes(chains[at], members[chains[at]])))
+        if isinstance(order, ZoneClash):
+            raise ChainClash(*(each for at in order for each in self.extremes(chains[at], members[chains[at]])))
         base, count = {}, 0
         for at in order:
             base[chains[at]] = count
             count += 2 + 2 * len(members[chains[at]])
         found = by_rank(self.operations, {each: base[chain] + self.level[each] for each, chain in self.chain.items()})
         if isinstance(found, Reversed):
-            raise Contradiction(*self.shown(found))
+            raise ChainClash(*self.shown(found))
         return found
 
     def zone(self, chain: int, members: Sequence[int]) -> Zone:

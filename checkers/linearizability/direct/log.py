@@ -23,7 +23,7 @@ DEEDS: Final = {
 }
 
 
-class Contradiction(Exception):  # it is an answer, and no error
+class OffsetClash(Exception):  # it is an answer, and no error
     """These operations cannot all have answered so."""
 
     def __init__(self, *operations: int) -> None:
@@ -39,7 +39,7 @@ def decide(operations: Operations) -> Order | Core | None:
     """In time linear in the operations; None where it is doubtful who appended what was read."""
     try:
         return Order(_Entries(operations).order())
-    except Contradiction as found:
+    except OffsetClash as found:
         return found.core
     except Doubtful:
         return None
@@ -55,7 +55,7 @@ class _Entries:
         shown = [0 if offset is None else offset + 1 for offset in map(self.shows, range(len(operations)))]
         self.count = max(shown, default=0)
         if self.count > sum(deed == APPEND for deed in operations.deed):
-            raise Contradiction(shown.index(self.count))
+            raise OffsetClash(shown.index(self.count))
         self.place()
         self.read()
         self.is_guess = self.guess()
@@ -80,7 +80,7 @@ class _Entries:
         """Those who answered an offset appended the entry there."""
         for each, offset in self.told(APPEND):
             if self.adder.setdefault(offset, each) != each:
-                raise Contradiction(self.adder[offset], each)
+                raise OffsetClash(self.adder[offset], each)
 
     def read(self) -> None:
         """Everybody reads the same at an offset: what was appended there."""
@@ -92,7 +92,7 @@ class _Entries:
                 by = self.reader.setdefault(offset, each)
                 entry = answer[by]
             if entry != answer[each]:
-                raise Contradiction(by, each)
+                raise OffsetClash(by, each)
 
     def guess(self) -> bool:
         """Find out about entries of which nobody answered that they are there."""
@@ -102,7 +102,7 @@ class _Entries:
         for offset in sorted(values):
             adder = next((each for each in left if operations.first[each] == values[offset]), None)
             if adder is None:
-                raise Contradiction(*self.all_about(values[offset]))
+                raise OffsetClash(*self.all_about(values[offset]))
             self.adder[offset] = adder
             left.remove(adder)
         free = iter(left)
@@ -125,20 +125,20 @@ class _Entries:
                 offset = self.shows(each)
                 rank[each], why[each] = max((0 if offset is None else 2 * offset + 2, each), reached)
                 if offset is None and rank[each] > 2 * operations.first[each]:
-                    raise Contradiction(why[each], each)
+                    raise OffsetClash(why[each], each)
         found = by_rank(operations, rank)
         if isinstance(found, Reversed):
             raise self.clash(why.get(found.first, found.first), found.second, rank[found.second] // 2)
         return found
 
-    def clash(self, first: int, second: int, offset: int) -> Contradiction | Doubtful:
+    def clash(self, first: int, second: int, offset: int) -> OffsetClash | Doubtful:
         """Of one who showed an entry, and ended before somebody began who appended an earlier one, or that."""
         if not self.operations.is_pending(second):
-            return Contradiction(first, second)
+            return OffsetClash(first, second)
         if offset in self.reader and not self.is_guess:
-            return Contradiction(*self.all_about(self.operations.answer[self.reader[offset]]), first)
+            return OffsetClash(*self.all_about(self.operations.answer[self.reader[offset]]), first)
         if self.reader:
             return Doubtful()
         known = self.shows(first)
         assert known is not None
-        return Contradiction(first, *(each for each, at in self.told(APPEND) if each < second and at > known))
+        return OffsetClash(first, *(each for each, at in self.told(APPEND) if each < second and at > known))

@@ -29,7 +29,7 @@ DEEDS: Final = {
 Known = Callable[[int], bool]
 
 
-class Stuck(NamedTuple):
+class NobodyLeft(NamedTuple):
     """Nobody was left who could do this, and it was needed when that operation ended."""
 
     deed: int
@@ -53,7 +53,7 @@ def decide(operations: Operations) -> Order | Core | None:
     return None if stuck is None else _core(operations, stuck)
 
 
-def _core(operations: Operations, stuck: Stuck) -> Core:
+def _core(operations: Operations, stuck: NobodyLeft) -> Core:
     """All who could have done it, and of the others a few that came last."""
     end = operations.ended[stuck.at]
     begun = [each for each in range(len(operations)) if operations.began[each] < end]
@@ -77,7 +77,7 @@ class _Permits:
         self.past = {0: (0, 0), operations.size: (0, 0)}  # where so many were taken last, and the changes before
         self.rank: dict[int, int] = {}
 
-    def run(self, until: int, is_known: Known) -> Stuck | None:
+    def run(self, until: int, is_known: Known) -> NobodyLeft | None:
         """Everything that began or ended up to a place, as if nobody had heard an answer who is not known."""
         for place, each, is_end in events(self.operations):
             if place > until:
@@ -87,7 +87,7 @@ class _Permits:
             elif is_known(each):
                 missing = self.end(each, place)
                 if missing is not None:
-                    return Stuck(missing, each)
+                    return NobodyLeft(missing, each)
         return None
 
     def begin(self, each: int, *, is_known: bool) -> None:

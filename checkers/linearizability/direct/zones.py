@@ -26,7 +26,7 @@ class Zone(NamedTuple):
         return self.first_end < self.last_beginning
 
 
-class Clash(NamedTuple):
+class ZoneClash(NamedTuple):
     """Two zones, by their places, that need the same moment; the first one lasts."""
 
     one: int
@@ -50,14 +50,14 @@ class Timetable:
         self._moments = [zone.first_end if zone.lasts else self._spared(zone.last_beginning) for zone in zones]
 
     @property
-    def clash(self) -> Clash | None:
+    def clash(self) -> ZoneClash | None:
         """Two that have no order."""
         for (_, one), (begins, other) in pairwise(self._lasting):
             if self._zones[one].last_beginning > begins:
-                return Clash(one, other)
+                return ZoneClash(one, other)
         for number, (zone, moment) in enumerate(zip(self._zones, self._moments, strict=True)):
             if moment > zone.first_end:
-                return Clash(self._around(zone.last_beginning), number)
+                return ZoneClash(self._around(zone.last_beginning), number)
         return None
 
     def order(self) -> list[int]:
@@ -88,7 +88,7 @@ class Timetable:
         return place if around < 0 else max(place, self._zones[around].last_beginning)
 
 
-def ordered(zones: Sequence[Zone]) -> list[int] | Clash:
+def ordered(zones: Sequence[Zone]) -> list[int] | ZoneClash:
     """The places of the zones in an order that real time allows, or two that have none; at least one of each ended."""
     timetable = Timetable(zones)
     return timetable.clash or timetable.order()

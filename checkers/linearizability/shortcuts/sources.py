@@ -18,7 +18,7 @@ BEGINNING: Final = -1
 """In place of an operation: it wrote what cells hold at first, before all others began."""
 
 
-class Read(NamedTuple):
+class CellRead(NamedTuple):
     """A value that was found in a cell, by identity, and who may have written it: two of them at most."""
 
     cell: Hashable
@@ -54,7 +54,7 @@ class Sources:
         self._touches: list[list[Touch]] = [by_form[code] for code in codes]
         self.writes = [[touch.cell for touch in mine if touch.left is not MISSING] for mine in self._touches]
         self._completed = [forms[code].result is not MISSING for code in codes]
-        self.reads: dict[int, list[Read]] = {}
+        self.reads: dict[int, list[CellRead]] = {}
         self.shown_by: dict[int, int] = {}
         self.wanted: set[int] = set()
         self.unwritten: list[int] = []
@@ -83,7 +83,7 @@ class Sources:
         completed = compress(count(), self._completed)
         waiting = [found for each in completed for found in self._certain(each)]
         for reader, cell, value in waiting:
-            read = Read(cell, value, self._candidates(reader, cell, value))
+            read = CellRead(cell, value, self._candidates(reader, cell, value))
             self.reads[reader].append(read)
             if not read.writers and self._outside == "nothing":
                 self.unwritten.append(reader)

@@ -15,7 +15,7 @@ from upheld.checkers.causality.witness import CausalWitness
 from upheld.checkers.reads_from.traced import Outside
 from upheld.checkers.reads_from.tracing import reads_from
 from upheld.checkers.sessions.decision import _judging, _verdict, decide
-from upheld.checkers.sessions.execution import LIMIT, Explanation, explain
+from upheld.checkers.sessions.execution import LIMIT, Visibility, explain
 from upheld.checkers.sessions.guarantees import FOUR, MODELS, THREE, Guarantees, Scope, combinations
 from upheld.checkers.sessions.steps import Steps
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
@@ -259,7 +259,7 @@ def test_the_checker_says_what_the_definition_says(seed: int) -> None:
     for each in [*wanted, *combinations(), *combinations(weak=True)][seed % 3 :: 3]:
         for scope in scopes:
             found = explain(steps, each, scope)
-            assert isinstance(found, Explanation) == defined.allows(traced, each, scope), (each.names, scope)
+            assert isinstance(found, Visibility) == defined.allows(traced, each, scope), (each.names, scope)
 
 
 @pytest.mark.parametrize("seed", range(24))

@@ -17,7 +17,7 @@ from .moments import Moments, Window
 ADD, TAKE, LOOK = range(3)
 
 
-class Contradiction(Exception):  # it is no error: it is what was looked for
+class ElementClash(Exception):  # it is no error: it is what was looked for
     """Answers about one element that contradict each other.
 
     Attributes:
@@ -62,7 +62,7 @@ class Contents:
         unheard: operations that may have taken something: nobody heard the answer.
 
     Raises:
-        Contradiction: some of them cannot all be true of one element.
+        ElementClash: some of them cannot all be true of one element.
         Repeated: they do not tell it.
     """
 
@@ -109,7 +109,7 @@ class Contents:
     def _added(self, adder: int) -> Element:
         operations, never = self._operations, self.moments.never
         if not operations.is_pending(adder) and operations.answer[adder] != NULL:
-            raise Contradiction(adder)
+            raise ElementClash(adder)
         value = operations.first[adder]
         if value == NULL or value in self._element_of:
             raise Repeated
@@ -125,19 +125,19 @@ class Contents:
         elif answer == NULL:
             self.vain.append(each)
         elif answer not in self._element_of:
-            raise Contradiction(each)
+            raise ElementClash(each)
         elif deed == LOOK:
             self.elements[self._element_of[answer]].looks.append(each)
         else:
             element = self.elements[self._element_of[answer]]
             if element.taker is not None:
-                raise Contradiction(element.adder, element.taker, each)
+                raise ElementClash(element.adder, element.taker, each)
             element.taker, element.taken = each, self.moments.windows[each]
 
     def _check(self, element: Element) -> None:
         """Nobody saw it before it came, or after it had gone."""
         if element.taken.first > element.taken.last:
             assert element.taker is not None
-            raise Contradiction(element.adder, element.taker, *element.looks[-1:])
+            raise ElementClash(element.adder, element.taker, *element.looks[-1:])
         if element.seen < element.added.first:
-            raise Contradiction(element.adder, self.moments.ends[element.seen])
+            raise ElementClash(element.adder, self.moments.ends[element.seen])

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ..operations import Core, Operations, Order
 from .clash import Clash
-from .contents import LOOK, Contents, Contradiction, Repeated
+from .contents import LOOK, Contents, ElementClash, Repeated
 from .least import least
 from .moments import Window
 
@@ -40,7 +40,7 @@ def decide(kind: Kind, operations: Operations) -> Order | Core | None:
     try:
         contents = Contents(operations)
         order = _order(kind, contents)
-    except Contradiction as found:
+    except ElementClash as found:
         return found.core
     except Repeated:
         return None
