@@ -57,6 +57,7 @@ def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(n
     kind = name.split()[0]
     model, met = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial)), Tally()
     monkeypatch.setattr(attempts, "FEW", 0)
+    monkeypatch.setattr(attempts, "SOME", 0)
     monkeypatch.setattr(attempts, "_short", lambda shard: len(shard) // 2 + 1)
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))

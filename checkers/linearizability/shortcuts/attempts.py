@@ -30,6 +30,9 @@ from .sources import Sources
 FEW: Final = 40
 """A counter-example is looked for among so many operations without a shortcut."""
 
+SOME: Final = 200
+"""Among so many, it is about the very first impossible event where a short search has found that."""
+
 SHARES: Final = 4
 """An attempt gets one of so many parts of the steps that are left."""
 
@@ -51,8 +54,9 @@ def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_ref
         if _is_hard(shard, each)
     }
     for attempts in hard.values():
-        attempts.by_cells()
-        attempts.by_elements()
+        if not attempts.found.decided or len(attempts.shard) > SOME:
+            attempts.by_cells()
+            attempts.by_elements()
         attempts.start_late()
     is_refuted = one_refutes and any(each.refuted for each in (*found, *(attempts.found for attempts in hard.values())))
     left = [each for each in hard.values() if not is_refuted and not each.found.decided and each.remaining]
@@ -175,15 +179,16 @@ class Attempts:
                 return
             tried = stuck
             for stretch in stretches(self.shard, stuck, self.forms, self.engine.transitions):
-                if self._refute(stretch).order is None or self.remaining <= enough:
+                if not self._refute(stretch).decided or self.found.stretch or self.remaining <= enough:
                     break
 
     def _refute(self, stretch: Stretch) -> Found:
-        """Search a part; if it has no order, it is the proof."""
+        """Search a part; if it has no order, it is the proof, unless it gets past what is known to be impossible."""
         steps = min(self.remaining // SHARES, max(self.remaining // SHARES**3, SHARES * _short(stretch.shard)))
         outcome = self._search(stretch, steps)
         stuck = self._note(stretch.shard, outcome)
-        if outcome.refuted:
+        is_later = stretch.anchor is not None and self.found.decided and stuck != self.found.stuck
+        if outcome.refuted and not is_later:
             self.found = Found(None, self.found.steps, stuck, decided=True, stretch=stretch)
         return outcome
 
