@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any, Final
 
 from ...histories.errors import UsageError
@@ -27,9 +27,10 @@ def watched(rules: Rules) -> Rules:
     Raises:
         UsageError: the protocol names no abstraction, or does not say which state of it belongs to a state.
     """
-    abstraction, view = rules.abstraction, rules.view
-    if abstraction is None or view is None:
+    abstraction = rules.abstraction
+    if abstraction is None or rules.view is None:
         raise UsageError("the protocol does not say what it refines: it needs 'abstraction' and a method 'view'")
+    view = lru_cache(maxsize=1 << 12)(rules.view)  # a state is looked at for each step from it, and to it
 
     @cache
     def allowed(state: Any) -> frozenset[Any]:

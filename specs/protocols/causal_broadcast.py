@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
+from functools import lru_cache
+from operator import sub
 from typing import Final, TypeAlias
 
 from .protocol import Immutable, action, eventually, invariant, put
@@ -37,8 +40,13 @@ class CausalBroadcast:
 
     def clock(self, state: State, process: int) -> Clock:
         """What a process has delivered, counted."""
-        senders = [message.sender for message in state.delivered[process]]
-        return tuple(map(senders.count, self.processes))
+        return counted(state.delivered[process], len(self.processes))
+
+    def outline(self, state: State) -> Hashable:
+        """Which kinds of process there are: by how many messages of each other one they lack, up to two."""
+        clocks = [self.clock(state, process) for process in self.processes]
+        sent = [clock[process] for process, clock in enumerate(clocks)]
+        return frozenset(tuple(sorted(min(lack, 2) for lack in map(sub, sent, clock) if lack)) for clock in clocks)
 
     @action("processes")
     def send(self, state: State, process: int) -> State | None:
@@ -56,7 +64,9 @@ class CausalBroadcast:
     @action("processes", Message, fair="weak")
     def deliver(self, state: State, process: int, message: Message) -> State | None:
         """A process delivers a message when it has delivered all that its sender had."""
-        if message in state.delivered[process] or not self.may_deliver(self.clock(state, process), message):
+        if message not in state.messages or message in state.delivered[process]:
+            return None
+        if not self.may_deliver(self.clock(state, process), message):
             return None
         return State(self.with_delivered(state, process, message), state.messages)
 
@@ -68,18 +78,25 @@ class CausalBroadcast:
     @invariant
     def in_causal_order(self, state: State) -> bool:
         """Who has delivered a message has delivered all that happened before it."""
-        return all(
-            earlier in delivered
-            for delivered in state.delivered
-            for message in delivered
-            for earlier in state.messages
-            if earlier.clock[earlier.sender] <= message.clock[earlier.sender]
-        )
+        return all(map(has_no_gap, state.delivered))
 
     @eventually()
     def everywhere(self, state: State) -> bool:
         """In the end everybody has delivered everything."""
         return all(delivered == state.messages for delivered in state.delivered)
+
+
+@lru_cache(maxsize=1 << 8)
+def counted(messages: frozenset[Message], processes: int) -> Clock:
+    """How many of these each process has sent."""
+    return tuple(map([message.sender for message in messages].count, range(processes)))
+
+
+@lru_cache(maxsize=1 << 8)
+def has_no_gap(messages: frozenset[Message]) -> bool:
+    """Whether there are as many of each sender as any of their clocks counts."""
+    known = tuple(map(max, zip(*[message.clock for message in messages], strict=True)))
+    return known == counted(messages, len(known))
 
 
 class InOrderOfSenders(CausalBroadcast):

@@ -27,6 +27,8 @@ Optional members, looked up by name:
   is not counted, and nothing goes on from it;
 - `unnamed(state)`: all that a state says but the names of equals, such as acceptors: states in which it is the same may be taken
   for one;
+- `outline(state)`: what is left of a state without names and without numbers that only grow: the states that runs of a system reach
+  are counted by it;
 - `abstraction` and `view(state)`: a simpler protocol that this one refines, and its state that belongs to a state of this one.
 """
 

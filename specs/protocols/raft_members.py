@@ -6,27 +6,34 @@ as in etcd. No message is ever taken off the network: one that is lost is one th
 
 from __future__ import annotations
 
+from typing import Final
+
 from .protocol import action, invariant, replace
 from .raft_members_state import Entry, Message, Node, Reign, State, hearing, stored_by, term_at
+from .specification import Specification
 
 
 class RaftMembers:
     """The founders begin with a log in which they join; whoever comes later gets it from a leader."""
 
-    def __init__(self, founders: int = 3, joiners: int = 1, terms: int = 2, entries: int = 1) -> None:
+    def __init__(
+        self, founders: int = 1, joiners: int = 1, terms: int = 2, entries: int = 1, messages: int = 4
+    ) -> None:
         self.founders, self.terms, self.entries = tuple(range(1, founders + 1)), range(terms + 1), entries
         self.nodes = range(1, founders + joiners + 1)
         self.nobody_or_node = range(founders + joiners + 1)
         self.first_logs = (self.founders,)
         self.counts = range(founders + entries + 1)
-        self.answers = (True, False)
+        self.answers, self.messages = (True, False), messages
 
     def initial(self) -> State:
         """Nobody has done anything."""
         return State()
 
     def within(self, state: State) -> bool:
-        """No node is in a later term, or has more entries."""
+        """No node is in a later term, or has more entries, and no more messages were sent."""
+        if len(state.messages) > self.messages:
+            return False
         most = len(self.founders) + self.entries
         return all(node.term in self.terms and len(node.log) + len(node.taken) <= most for node in state.nodes)
 
@@ -56,9 +63,11 @@ class RaftMembers:
 
     @action("nodes")
     def time_out(self, state: State, name: int) -> State | None:
-        """A member that hears from no leader becomes a candidate in the next term, and votes for itself."""
+        """A member that has applied all committed changes becomes a candidate in the next term, and votes for itself."""
         node = state.node(name)
         if node.role == "leader" or name not in node.members:
+            return None
+        if any(each.joins or each.leaves for each in node.log[node.applied : node.commit]):
             return None
         return state.having(replace(node, term=node.term + 1, vote=name, role="candidate", votes=frozenset()))
 
@@ -105,10 +114,14 @@ class RaftMembers:
     def lead(self, state: State, name: int) -> State | None:
         """A candidate with the votes of a majority leads."""
         node = state.node(name)
-        if node.role != "candidate" or 2 * len(node.votes) <= len(node.members):
+        if node.role != "candidate" or not self.is_elected(node):
             return None
         leader = replace(node, role="leader", stored=((name, len(node.log)),), taken=())
         return replace(state.having(leader), reigns=(*state.reigns, Reign(node.term, node.log)))
+
+    def is_elected(self, node: Node) -> bool:
+        """Whether a majority has voted for it."""
+        return 2 * len(node.votes) > len(node.members)
 
     @action("nodes", "nobody_or_node", "nobody_or_node")
     def take(self, state: State, name: int, joins: int, leaves: int) -> State | None:
@@ -234,3 +247,26 @@ class RaftMembers:
         """The leader of the last term has all that is committed."""
         log = max(state.reigns, key=lambda reign: reign.term).log if state.reigns else None
         return log is None or all(node.log[: node.commit] == log[: node.commit] for node in state.nodes)
+
+
+class LeadsUnelected(RaftMembers):
+    """A candidate leads without waiting for votes; it takes two founders to show."""
+
+    def is_elected(self, node: Node) -> bool:  # noqa: ARG002
+        """Always."""
+        return True
+
+
+class CommitsWhatItLacks(RaftMembers):
+    """A follower takes over how much its leader has committed, however little of that it has."""
+
+    def append(self, state: State, node: Node, heard: Message) -> State | None:
+        """Before it looks at the entries."""
+        return super().append(state, replace(node, commit=max(node.commit, heard.commit)), heard)
+
+
+SPEC: Final = Specification(
+    name="raft-members",
+    protocol=RaftMembers,
+    broken={"leads-unelected": LeadsUnelected, "commits-what-it-lacks": CommitsWhatItLacks},
+)

@@ -91,7 +91,10 @@ class State(Immutable):
 
     def having(self, node: Node) -> State:
         """The same with this node in place of what it was."""
-        if self.node(node.name) not in self.nodes:
+        before = self.node(node.name)
+        if node == before:
+            return self
+        if before not in self.nodes:
             return replace(self, nodes=tuple(sorted((*self.nodes, node), key=lambda each: each.name)))
         return replace(self, nodes=tuple(node if each.name == node.name else each for each in self.nodes))
 

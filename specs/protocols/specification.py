@@ -20,7 +20,7 @@ class Specification:
     Attributes:
         name: in kebab case.
         protocol: the class, which is made from its bounds; each of them is a whole number with a default.
-        broken: by name, subclasses with one rule changed, in each of which some invariant fails.
+        broken: by name, subclasses with one rule changed, in each of which some invariant fails, or refinement.
 
     Raises:
         UsageError: a bound has no whole number as its default.

@@ -29,12 +29,13 @@ def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> 
     explored = explore(rules)
     assert (explored.states, explored.depth) == (told["states"], told["depth"])
     assert isinstance(judged(rules, explored), Upheld)
-    assert explored.never_fired == [] or told["bounds"] != found.bounds
+    assert explored.never_fired == told.get("never", []) or told["bounds"] != found.bounds
 
 
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["broken"]])
 def test_a_broken_variant_fails_after_the_fewest_steps(told: dict[str, Any]) -> None:
     rules = rules_of(specification(told["protocol"]).built(told["variant"], told.get("bounds")))
+    rules = watched(rules) if told["invariant"] == "refines" else rules
     explored = explore(rules)
     assert explored.run is not None
     assert (explored.broken, len(explored.run.steps)) == (told["invariant"], told["steps"])
