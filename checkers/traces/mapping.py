@@ -32,6 +32,7 @@ class Map(Protocol):
 
     - `run_of(event)`: the run that an event belongs to, such as the name of a transaction, where a log has many at a time; None: none;
     - `starting(event) -> Map`: the same map for a log that begins with this event, which may say how the program was set up;
+    - `knowing(events) -> Map`: the same map for a log with all these events, where later ones say what earlier ones leave open;
     - `read(events) -> Iterable[Event]`: the events of a log, where lines have to be joined or left out first;
     - `silent(event, state) -> Iterable[Step]`: steps that nobody logs and that may have been taken before this event;
     - `time(event) -> float`: when it was logged, in seconds;
@@ -65,5 +66,9 @@ def opened_together(mapping: Map, logs: Iterable[Iterable[Event]]) -> tuple[Map,
     first = next((event for event, _ in begun if event is not None), None)
     if first is not None:
         mapping = getattr(mapping, "starting", lambda _: mapping)(first)
+    whole: list[Iterable[Event]] = [log if event is None else chain([event], log) for event, log in begun]
+    if hasattr(mapping, "knowing"):
+        whole = [list(log) for log in whole]
+        mapping = mapping.knowing(list(chain.from_iterable(whole)))
     read = getattr(mapping, "read", iter)
-    return mapping, [iter(read(log if event is None else chain([event], log))) for event, log in begun]
+    return mapping, [iter(read(log)) for log in whole]

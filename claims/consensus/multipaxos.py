@@ -11,6 +11,7 @@ from ...checkers.consensus.durability import DecreesDurable
 from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePerBallot, PromisesKept
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Judge, on_history
 from ...harness.system import Experiment, System, Variant
 from ...harness.workloads import GetsAndPuts
@@ -18,6 +19,7 @@ from ...impl.consensus.client import StoreClient
 from ...impl.consensus.paxos.multi import MultiPaxos
 from ...impl.consensus.paxos.multi_mutants import MUTANTS
 from ...impl.node import MS, SECOND, Dice, Invocation
+from ...specs.maps.multi_paxos import MAP as MULTI_PAXOS
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
 from .paxos import BUDGET, crashes_of_acceptors
@@ -118,6 +120,12 @@ CLAIMS: Final = (
         source=f"{SIMPLE}, 2.2, P2a and P2c",
         by=trials(ChosenStays()),
         antecedent=leader_changes,
+    ),
+    _claim(
+        id="multipaxos.refines",
+        statement="What the nodes promise, accept, decide and apply is a run of Multi-Paxos, as it is specified.",
+        source=f"{SIMPLE}, 2.2 and 3",
+        by=trials(Refines(MULTI_PAXOS)),
     ),
     _claim(
         id="multipaxos.linearizable",

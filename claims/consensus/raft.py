@@ -22,6 +22,7 @@ from ...checkers.consensus.logs import LeaderAppendOnly, LeaderCompleteness, Log
 from ...checkers.consensus.under_faults import DecidesInStorm, LedThroughCuts
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Judge, all_of, on_history
 from ...harness.faults import FAULTS
 from ...harness.system import Budget, Experiment, System, Variant
@@ -33,9 +34,9 @@ from ...impl.consensus.raft.mutants import MASKS, MUTANTS
 from ...impl.consensus.raft.operator import RaftOperator
 from ...impl.consensus.raft.reference import Raft
 from ...impl.node import MS, SECOND, Dice, Invocation
+from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
-from .refinement import refines_elections
 from .risks import (
     WRITES,
     changes_under_faults,
@@ -198,9 +199,9 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.refines",
-        statement="While the members stay the same, all elections are runs of the election that is specified.",
-        source=f"{RAFT}, 5.2",
-        by=trials(refines_elections),
+        statement="What the nodes do with votes, logs, snapshots and members is a run of Raft, as it is specified.",
+        source=f"{RAFT}, 5 to 7",
+        by=trials(Refines(RAFT_LOG)),
         antecedent=elections,
         variants=("reference",),
     ),

@@ -11,6 +11,7 @@ from ...checkers.causality.delivery import CausallyDelivered
 from ...checkers.convergence.appearance import DuplicateFree
 from ...checkers.convergence.eventual import Delivered, missing_at_heal
 from ...checkers.sequential.total_order import OneOrder
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Judge, Verdict, on_history, on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
@@ -22,6 +23,7 @@ from ...impl.convergence.chat.client import ChatClient
 from ...impl.convergence.chat.mutants import MUTANTS
 from ...impl.convergence.chat.reference import ChatNode
 from ...impl.node import MS, SECOND, Dice, Invocation
+from ...specs.maps.chat import MAP as CAUSAL_BROADCAST
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
 from .risks import caused_messages, copies, overtaking_arrivals
@@ -154,5 +156,13 @@ CLAIMS: Final = (
         source="what readers expect of a chat; the guide does not say it",
         by=trials(on_history(DuplicateFree(adds=POSTS, read="read"))),
         antecedent=copies,
+    ),
+    _claim(
+        id="chat.refines",
+        statement="What the nodes post and deliver is a run of causal broadcast, as it is specified.",
+        source=f"{CAUSAL}, section 5.1; the guide does not say it",
+        by=trials(Refines(CAUSAL_BROADCAST)),
+        antecedent=caused_messages,
+        variants=("reference",),
     ),
 )

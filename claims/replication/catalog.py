@@ -10,6 +10,7 @@ from ...checkers.consensus.logs import KeepsAcknowledged
 from ...checkers.invariants.existence import RefusesUnknown
 from ...checkers.runs.load_balance import BalancedRequests
 from ...checkers.runs.progress import Progress
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Judge, all_of, on_history
 from ...harness.system import Budget, Experiment, System, Variant
 from ...histories.event import Operation
@@ -20,6 +21,7 @@ from ...impl.replication.catalog.client import READS, CatalogClient
 from ...impl.replication.catalog.messages import NOT_FOUND
 from ...impl.replication.catalog.mutants import MUTANTS
 from ...impl.replication.catalog.reference import Catalog
+from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ..claim import Claim, Trials
 from ..consensus.risks import consensus_bound_ns, leader_changes, leader_crashes, longest_election_ns
 from ..parameters import client_timeout_ns
@@ -209,6 +211,13 @@ CLAIMS: Final = (
         antecedent=leader_changes,
         variants=("reference",),
         killers=("promotes-behind",),
+    ),
+    _claim(
+        id="catalog.refines",
+        statement="With synchronous replication, what primary and replicas do is a run of Raft, as it is specified.",
+        source="Ongaro, Consensus: Bridging Theory and Practice, 3 and 5; the guide does not say it",
+        by=trials(Refines(RAFT_LOG)),
+        variants=("reference",),
     ),
     _claim(
         id="catalog.failover_promotes",

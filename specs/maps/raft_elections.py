@@ -10,6 +10,7 @@ from ...histories.errors import UsageError
 from ..protocols.protocol import action, put, replace
 from ..protocols.raft_election import Election, Node, RequestVote, State, Vote
 from ..protocols.rules import Step, step
+from .notes import nodes_of
 
 KINDS: Final = frozenset({"term", "voted", "leads", "crash", "restored"})
 """The notes that tell of elections."""
@@ -50,14 +51,8 @@ class RaftElections:
         self.protocol = ObservedElection(nodes=len(nodes))
 
     def starting(self, event: Mapping[str, Any]) -> RaftElections:
-        """The map for the trace with this header.
-
-        Raises:
-            UsageError: it is none.
-        """
-        if "nodes" not in event:
-            raise UsageError("this map reads traces of upheld, whose first line names the nodes")
-        return RaftElections(event["nodes"])
+        """The map for the trace with this header."""
+        return RaftElections(nodes_of(event))
 
     def read(self, events: Iterable[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
         """The notes that tell of elections. Who stands notes the term, and at once the vote for itself: that is one event.

@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from ..protocols.rules import Step, step
 from ..protocols.two_phase import State, TwoPhase
+from .notes import THREE
 
 PHASES: Final = {"commit": "committed", "abort": "aborted"}
 
@@ -19,7 +20,7 @@ class Transactions:
         participants: the nodes whose shards it touches; the coordinator may be one of them.
     """
 
-    def __init__(self, coordinator: str = "", participants: Sequence[str] = ()) -> None:
+    def __init__(self, coordinator: str = "", participants: Sequence[str] = THREE) -> None:
         self.coordinator, self.participants = coordinator, list(participants)
         self.protocol = TwoPhase(managers=len(participants))
 

@@ -1,42 +1,60 @@
-"""The elections of Raft are held against their specification, where that speaks of them."""
+"""Planted bugs: no run of a reference is rejected by its specification, and each mutant that takes a forbidden step is."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
+
 import pytest
 
-from upheld.checkers.verdict import Undecided, Upheld
-from upheld.claims.consensus.refinement import refines_elections
-from upheld.histories.errors import UsageError
-from upheld.histories.evidence import Evidence
-from upheld.histories.history import History
-from upheld.histories.trace import Note, Trace
-from upheld.specs.maps.raft_elections import RaftElections
+from upheld.checkers.verdict import word
+from upheld.claims.groups import run_groups
+from upheld.claims.power import kills_of
+from upheld.cli.listing import registry_of
+from upheld.harness.campaigns.options import Options
 
-ELECTION = [
-    Note(1, "n1", "term", (1,)),
-    Note(1, "n1", "voted", (1, "n1")),
-    Note(2, "n2", "term", (1,)),
-    Note(2, "n2", "voted", (1, "n1")),
-    Note(3, "n1", "leads", (1,)),
+RUNS = 200
+
+CLAIMS = {
+    "raft-kv": "raft.refines",
+    "multipaxos": "multipaxos.refines",
+    "catalog": "catalog.refines",
+    "chat": "chat.refines",
+}
+
+IDLE = {"never-times-out", "no-retransmission", "never-installs-snapshots", "no-catch-up", "never-promotes", "no-retry"}
+"""They leave steps out, which a specification allows."""
+
+READING = {
+    *("reads-local-state", "reads-cache", "leader-reads-without-quorum"),
+    *("reads-ask-primary", "ignores-bound", "first-replica-only"),
+}
+"""No read is in a trace."""
+
+EXECUTING = {"no-duplicate-detection", "snapshot-drops-sessions", "answers-nil", "stale-index"}
+"""Their state machines do something wrong with the right log."""
+
+PLANTED = [
+    (system, mutant)
+    for system in CLAIMS
+    for mutant in kills_of(system)
+    if mutant.partition("+")[0] not in IDLE | READING | EXECUTING
 ]
 
 
-def judged(*more: Note) -> object:
-    return refines_elections(Evidence(History(()), Trace([*ELECTION, *more], nodes=("n1", "n2", "n3"))))
+def verdicts(system: str, seeds: Iterable[int], *mutants: str) -> Iterator[str]:
+    registry = registry_of([system])
+    (group,) = run_groups([registry.claim(CLAIMS[system])], registry, Options(mutants=mutants))
+    return (word(group.properties[0].judge(group.run(group.plan(seed)).evidence)) for seed in seeds)
 
 
-def test_an_election_is_a_run_of_the_protocol() -> None:
-    assert isinstance(judged(Note(4, "n1", "configured", (0, ("n1", "n2", "n3")))), Upheld)
+@pytest.mark.parametrize("system", CLAIMS)
+@pytest.mark.parametrize("runs", [3, pytest.param(RUNS, marks=pytest.mark.long)])
+def test_no_run_of_a_reference_is_rejected(system: str, runs: int) -> None:
+    assert list(verdicts(system, range(runs))) == ["upheld"] * runs
 
 
-@pytest.mark.parametrize("change", [Note(4, "n1", "configured", (3, ("n1", "n2"))), Note(4, "n4", "start", ())])
-def test_nothing_is_said_of_a_cluster_whose_members_change(change: Note) -> None:
-    verdict = judged(change)
-    assert isinstance(verdict, Undecided)
-    assert verdict.is_vacuous
-
-
-def test_the_map_refuses_the_trace_of_a_node_that_joined_in_a_sentence() -> None:
-    events = [{"kind": "term", "node": "n4", "term": 2}]
-    with pytest.raises(UsageError, match="n4 joined the cluster later"):
-        list(RaftElections(["n1", "n2", "n3"]).read(events))
+@pytest.mark.parametrize(("system", "mutant"), PLANTED)
+def test_a_planted_bug_is_rejected_in_the_run_that_the_matrix_names(system: str, mutant: str) -> None:
+    took = kills_of(system)[mutant][CLAIMS[system]]
+    assert took <= RUNS
+    assert list(verdicts(system, [took - 1], *mutant.split("+"))) == ["refuted"]

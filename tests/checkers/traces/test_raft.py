@@ -13,7 +13,8 @@ from upheld.checkers.verdict import word
 from upheld.claims.consensus.raft import SYSTEM
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
-from upheld.specs.maps.raft_elections import MAP
+from upheld.histories.errors import UsageError
+from upheld.specs.maps.raft_elections import MAP, RaftElections
 
 RUNS = 200
 MUTANTS = {
@@ -40,6 +41,12 @@ def test_traces_of_the_reference_are_runs_of_the_protocol(profile: str) -> None:
 @pytest.mark.parametrize("mutants", MUTANTS, ids="+".join)
 def test_traces_of_a_mutant_are_not(mutants: tuple[str, ...]) -> None:
     assert verdicts([MUTANTS[mutants]], *mutants) == ["refuted"]
+
+
+def test_the_map_refuses_the_trace_of_a_node_that_joined_in_a_sentence() -> None:
+    events = [{"kind": "term", "node": "n4", "term": 2}]
+    with pytest.raises(UsageError, match="n4 joined the cluster later"):
+        list(RaftElections(["n1", "n2", "n3"]).read(events))
 
 
 @pytest.mark.long

@@ -1,0 +1,175 @@
+"""Traces of upheld's own Raft, and of what is built on it, held against Raft entry by entry."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Final
+
+from ...histories.values import freeze
+from ..protocols.raft_log import RaftLog
+from ..protocols.raft_log_state import Entries, LogEntry, State
+from ..protocols.rules import Step, step
+from .notes import THREE, Noted, nodes_of
+from .raft_notes import joined
+
+
+class RaftNotes:
+    """Reads what nodes note about terms, votes, entries, snapshots and members.
+
+    Args:
+        founders: the nodes that the run began with.
+        notes: all of the trace. They name those that join, and the commands that a leader stored without noting them.
+    """
+
+    def __init__(self, founders: Sequence[str] = THREE, notes: Sequence[Noted] = ()) -> None:
+        self.founders = founders
+        self.names = list(dict.fromkeys([*founders, *(note["node"] for note in notes if note.get("kind") == "start")]))
+        self.numbers = {name: number for number, name in enumerate(self.names)}
+        self.commands = {
+            (note["index"], note["term"]): note["command"]
+            for note in reversed(notes)
+            if note.get("kind") == "appended" or note.get("command")
+        }
+        self.protocol = RaftLog(nodes=len(self.names), founders=len(founders))
+
+    def starting(self, event: Noted) -> RaftNotes:
+        """The map for the trace with this header."""
+        return RaftNotes(nodes_of(event))
+
+    def knowing(self, events: Sequence[Noted]) -> RaftNotes:
+        """The map for this trace."""
+        return RaftNotes(self.founders, events)
+
+    def read(self, events: Iterable[Noted]) -> Iterable[Noted]:
+        """One event for each thing that a node did."""
+        return joined(events)
+
+    def steps(self, event: Noted, state: State) -> Iterator[Step | Sequence[Step]]:
+        """What an event stands for."""
+        number = self.numbers[event["node"]]
+        leads = state.nodes[number].role == "leader"
+        match event["kind"]:
+            case "applied":
+                yield step("apply", number)
+            case "appended" if leads:
+                yield self.proposal(number, event, state, freeze(event["command"]))
+            case "appended":
+                yield step("append", number, LogEntry(event["index"], event["term"], freeze(event["command"])))
+            case "committed":
+                yield step("commit" if leads else "learn", number, event["index"])
+            case "acknowledged":
+                yield []
+            case "truncated":
+                yield step("truncate", number, event["first_index"])
+            case "installed":
+                yield step("install", number, event["index"])
+            case "restored":
+                yield from self.restored(number, event, state)
+            case _:
+                yield self.election(number, event, state)
+
+    def election(self, number: int, event: Noted, state: State) -> Sequence[Step]:
+        """What a note about terms and votes stands for."""
+        if event["kind"] == "voted":
+            return [step("vote", number, self.numbers[event["candidate"]])]
+        if event["kind"] == "leads":
+            voters = [self.numbers[name] for name in event["unnoted"]]
+            in_term = [voter for voter in voters if state.nodes[voter].term == event["term"]]
+            votes = [step("vote", voter, number) for voter in in_term if self.protocol.vote(state, voter, number)]
+            return [*votes, step("lead", number)]
+        if event["kind"] == "stands" or ("is_last" in event and event["term"] == len(state.terms)):
+            return [step("time_out", number)]
+        return [step("hear", number, event["term"])]
+
+    def proposal(self, number: int, event: Noted, state: State, command: Hashable) -> Step:
+        """A leader's next entry: a change of the members, if the event has new ones."""
+        log = state.nodes[number].log
+        changed = log.members ^ {self.numbers[name] for name in event["members"]} if "members" in event else ()
+        return step("change", number, min(changed)) if changed else step("propose", number, command)
+
+    # --- what a disk tells
+
+    def restored(self, number: int, event: Noted, state: State) -> Iterator[Sequence[Step]]:
+        """A restart, and before it what reached the disk and was not noted any more."""
+        restart = step("restart", number, event["snapshot_index"])
+        if number >= len(self.founders) and not state.nodes[number].term and event["last_index"]:
+            for steps in self.inherited(number, event, state):
+                yield [*steps, restart]
+        else:
+            yield [*self.ballot(number, event, state), *self.written(number, event, state), restart]
+
+    def ballot(self, number: int, event: Noted, state: State) -> Iterator[Step]:
+        """The term and the vote that were not noted."""
+        node, vote = state.nodes[number], self.numbers.get(event["voted"])
+        if event["term"] > node.term:
+            yield step("time_out", number) if vote == number else step("hear", number, event["term"])
+        if vote not in {None, number} and (event["term"], vote) != (node.term, node.voted_for):
+            yield step("vote", number, vote)
+
+    def written(self, number: int, event: Noted, state: State) -> Iterator[Step]:
+        """The change of the log that was not noted; there is one at most, since each is noted before the next."""
+        node, last = state.nodes[number], event["last_index"]
+        if event["snapshot_index"] > node.commit:
+            yield step("install", number, event["snapshot_index"])
+        elif last < node.log.length:
+            yield step("truncate", number, last + 1)
+        elif last > node.log.length and node.role == "leader":
+            yield self.proposal(number, event, state, self.entry(last, node.term).command)
+        else:
+            yield from self.copied(number, state.terms[node.term].log or node.log, node.log.length, last)
+
+    def inherited(self, number: int, event: Noted, state: State) -> Iterator[Sequence[Step]]:
+        """A node that joins with the old disk of another one has what it could have got from some leader by itself."""
+        last, snapshot, ballot = event["last_index"], event["snapshot_index"], list(self.ballot(number, event, state))
+        logs = [(term, each.log) for term, each in enumerate(state.terms[: event["term"] + 1]) if each.log]
+        for log, term in {log.up_to(last): term for term, log in logs if last <= log.length}.items():
+            copied = [*self.copied(number, log, 0, last), *([step("learn", number, snapshot)] if snapshot else [])]
+            yield [*ballot, *copied] if term == event["term"] else [step("hear", number, term), *copied, *ballot]
+
+    def silent(self, event: Noted, state: State) -> Iterator[Step]:
+        """Such a disk may be that of a leader or a candidate that crashed before it noted its last step."""
+        if event["kind"] != "restored" or event["node"] in self.founders:
+            return
+        number = self.numbers.get(event["voted"])
+        if number is None or state.nodes[self.numbers[event["node"]]].term:
+            return
+        node = state.nodes[number]
+        if event["term"] == node.term + 1:
+            yield step("time_out", number)
+        elif (event["term"], event["last_index"]) == (node.term, node.log.length + 1):
+            yield self.proposal(number, event, state, self.entry(event["last_index"], node.term).command)
+
+    def copied(self, number: int, log: Entries, has: int, last: int) -> Iterator[Step]:
+        """A node that has so many entries takes more from this log."""
+        for index in range(has + 1, min(last, log.length) + 1):
+            yield step("append", number, self.entry(index, log.term_at(index) or 0))
+
+    def entry(self, index: int, term: int) -> LogEntry:
+        """The entry, with the command that was first noted for it."""
+        return LogEntry(index, term, freeze(self.commands.get((index, term))))
+
+    # --- what is compared
+
+    def shown(self, event: Noted, state: State) -> Mapping[str, Any]:
+        """The entry that an event is about, or else the term of the node; and its members."""
+        node = state.nodes[self.numbers[event["node"]]]
+        log = node.log
+        shown: dict[str, Any]
+        match event["kind"]:
+            case "applied" | "acknowledged":
+                shown = {"index": node.applied, "term": log.term_at(node.applied)}
+                if event.get("command"):  # one that comes again is applied as none
+                    shown["command"] = self.commands.get((node.applied, shown["term"]))
+            case "appended":
+                shown = {"index": log.length, "term": log.term_at(log.length)}
+            case "committed" | "installed":
+                shown = {"index": node.commit, "term": log.term_at(node.commit)}
+            case _:
+                vote = None if node.voted_for is None else self.names[node.voted_for]
+                shown = {"term": node.term, "voted": vote, "last_index": log.length}
+        if "since" in event:
+            shown |= {"since": log.changes[-1][0], "members": sorted(self.names[each] for each in log.members)}
+        return shown
+
+
+MAP: Final = RaftNotes()
