@@ -29,6 +29,9 @@ Trail: TypeAlias = "tuple[Trail, tuple[Step, ...]] | None"
 _Layer: TypeAlias = "dict[Any, tuple[Trail, tuple[Step, ...]]]"
 """States between two events: the trail up to the first, and what was done since then."""
 
+_Found: TypeAlias = "dict[Any, tuple[Trail, list[str]]]"
+"""States after an event: the trail that leads there, and the fields of the event that were compared."""
+
 
 @dataclass(frozen=True, kw_only=True)
 class End:
@@ -78,8 +81,7 @@ class Validator:
         layer: _Layer = {state: (trail, ()) for state, trail in self.states.items()}
         known = set(layer)
         for _ in range(SILENT_MAX + 1):
-            found = {after: trail for after, trail in self._after(event, layer) if self.agrees(event, after)}
-            if found:
+            if found := self._after(event, layer):
                 return self._enter(event, found)
             layer = {state: way for state, way in self._silently(event, layer) if state not in known}
             known.update(layer)
@@ -95,18 +97,25 @@ class Validator:
                 return None
         return state
 
-    def agrees(self, event: Event, state: Any) -> bool:
-        """Whether the event shows what the protocol says in this state; what it does not show may be anything."""
-        shown = self.mapping.shown(event, state)
-        return all(event[name] == value for name, value in shown.items() if name in event)
-
-    def _after(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, Trail]]:
+    def _after(self, event: Event, layer: _Layer) -> _Found:
+        found: _Found = {}
         for state, (trail, done) in layer.items():
             for way in self.mapping.steps(event, state):
                 steps = steps_of(way)
                 after = self.taken(state, steps)
-                if after is not None:
-                    yield after, (trail, done + steps)
+                if after is not None and (fields := self._agreeing(event, after)) is not None:
+                    found[after] = (trail, done + steps), fields
+        return found
+
+    def _agreeing(self, event: Event, state: Any) -> list[str] | None:
+        """The fields of the event that the protocol speaks of; None where one is not as it says in this state."""
+        fields = []
+        for name, value in self.mapping.shown(event, state).items():
+            if name in event:
+                if event[name] != value:
+                    return None
+                fields.append(name)
+        return fields
 
     def _silently(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[Step, ...]]]]:
         for state, (trail, done) in layer.items():
@@ -115,20 +124,26 @@ class Validator:
                 if after is not None:
                     yield after, (trail, (*done, each))
 
-    def _enter(self, event: Event, found: Mapping[Any, Trail]) -> bool:
+    def _enter(self, event: Event, found: _Found) -> bool:
         """Go on from these states, but for those in which an invariant fails."""
-        right = {state: trail for state, trail in found.items() if not self._broken_in(state)}
+        right = {state: trail for state, (trail, _) in found.items() if not self._broken_in(state)}
         if not right:
             return self._stop(event, broken=self._broken_in(next(iter(found))))
         if len(right) > STATES_MAX:
             return self._stop(event, doubt=f"the protocol may be in more than {STATES_MAX:,} states; log more")
         self.events += 1
         self.states, self.states_most = right, max(self.states_most, len(right))
-        self.compared.update(name for name in self.mapping.shown(event, next(iter(right))) if name in event)
+        for name in found[next(iter(right))][1]:
+            self.compared[name] += 1
         return True
 
     def _broken_in(self, state: Any) -> str:
-        return next((name for name, holds in self.rules.invariants.items() if not holds(state)), "")
+        if self.events and state in self.states:  # it was asked after the event before
+            return ""
+        for name, holds in self.rules.invariants.items():
+            if not holds(state):
+                return name
+        return ""
 
     def _stop(self, event: Event, **why: str) -> bool:
         self.end = End(event=event, **why)

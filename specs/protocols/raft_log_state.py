@@ -38,7 +38,9 @@ class Entries(Immutable):
 
     def agrees(self, other: Entries, index: int) -> bool:
         """Whether both have the same entry there, and so the same ones before it (section 5.3)."""
-        return index <= self.length and self.term_at(index) == other.term_at(index)
+        if index > self.length or index > other.length:
+            return False
+        return self.begins is other.begins or self.term_at(index) == other.term_at(index)
 
     def up_to(self, index: int) -> Entries:
         """Its first entries."""
