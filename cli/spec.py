@@ -90,6 +90,7 @@ def explore(
         bool, typer.Option("--symmetry", help="Take states for one that differ in names alone.")
     ] = False,
     lean: Annotated[bool, typer.Option("--lean", help="Keep 64 bits of each state, for more of them.")] = False,
+    jobs: Annotated[int, typer.Option("--jobs", "-j", min=1, metavar="N", help="Processes that share the work.")] = 1,
     states: Annotated[int, typer.Option(min=1, metavar="N", help="Give up after so many states.")] = 5_000_000,
     timeout: Annotated[str | None, typer.Option(metavar="S", help="Wall time for each answer, such as 90s.")] = None,
     itf: Annotated[
@@ -111,6 +112,7 @@ def explore(
         lean=lean,
         symmetric=symmetry,
         states_max=states,
+        jobs=jobs,
         timeout_s=seconds(timeout, "--timeout"),
     )
     subject = " ".join(

@@ -24,7 +24,7 @@ class Question:
     Attributes:
         refinement: whether it does nothing that its abstraction could not do.
         liveness: whether what must come true does.
-        lean, symmetric, states_max, timeout_s: as `explore` takes them.
+        lean, symmetric, states_max, timeout_s, jobs: as `explore` takes them.
     """
 
     refinement: bool = False
@@ -33,6 +33,7 @@ class Question:
     symmetric: bool = False
     states_max: int | None = None
     timeout_s: float | None = None
+    jobs: int = 1
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -68,6 +69,7 @@ def _explored(about: str, rules: Rules, question: Question, heard: Heard | None)
         states_max=question.states_max,
         timeout_s=question.timeout_s,
         heard=heard,
+        jobs=question.jobs,
     )
     run = itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
     return Answer(about=about, verdict=judged(rules, explored), run=run)

@@ -1,4 +1,8 @@
-"""Visits all states of a protocol, breadth first, so that the first state that is wrong ends one of the shortest runs."""
+"""Visits all states of a protocol, breadth first, so that the first state that is wrong ends one of the shortest runs.
+
+Several processes share each level. Each looks for the steps that lead to something new, which are few, and the first one takes these
+again in order. So the counts and the run are those of one process.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +14,7 @@ from ...histories.errors import UsageError
 from ...specs.protocols.rules import Rules
 from ..time_limit import TimeUp, time_limit
 from .fingerprint import fingerprint, is_told_apart
+from .forks import forked
 from .run import Run, replayed
 
 Heard: TypeAlias = Callable[[int, int], None]
@@ -19,6 +24,12 @@ Key: TypeAlias = Callable[[Any], Any]
 
 TOLD_EVERY: Final = 4096
 """So many states are gone on from without a word."""
+
+SHARE_MIN: Final = 512
+"""For fewer states no process is started."""
+
+_Scouted: TypeAlias = tuple[list[tuple[int, int, int]], list[int]]
+"""The steps to new states, each as the numbers of a state, an action and a choice; and how many steps each action took."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -57,6 +68,7 @@ def explore(
     states_max: int | None = None,
     timeout_s: float | None = None,
     heard: Heard | None = None,
+    jobs: int = 1,
 ) -> Explored:
     """Visit all states within the bounds, until one breaks an invariant.
 
@@ -67,12 +79,15 @@ def explore(
         states_max: give up after so many.
         timeout_s: give up after so long.
         heard: is told of progress.
+        jobs: how many processes work.
 
     Raises:
         UsageError: the protocol does not say which states are alike, or its states cannot be kept in 64 bits.
     """
     checks = [*rules.invariants.values(), *([is_told_apart] if lean else [])]
-    explorer = _Explorer(rules, _key(rules, lean=lean, symmetric=symmetric), checks, states_max, heard or _unheard)
+    explorer = _Explorer(
+        rules, _key(rules, lean=lean, symmetric=symmetric), checks, states_max, heard or _unheard, jobs
+    )
     return explorer.explore(timeout_s)
 
 
@@ -115,6 +130,7 @@ class _Explorer:
     checks: Sequence[Callable[[Any], bool]]
     states_max: int | None
     heard: Heard
+    jobs: int
     seen: dict[Any, Any] = field(default_factory=dict)
     fired: list[int] = field(default_factory=list)
     depth: int = 1
@@ -139,8 +155,58 @@ class _Explorer:
         if not all(holds(level[0]) for holds in self.checks):
             raise _Broken(None, self._key_of(level[0]))
         while level:
-            level = list(self._next_level(level))
+            level = self._shared(level)
             self.depth += bool(level)
+
+    def _shared(self, level: list[Any]) -> list[Any]:
+        """The next level. A share in which the search may end is gone through here, so that it ends where it would alone."""
+        jobs = min(self.jobs, len(level) // SHARE_MIN)
+        if jobs < 2:
+            return list(self._next_level(level))
+        own, *shares = (level[len(level) * job // jobs : len(level) * (job + 1) // jobs] for job in range(jobs))
+        with forked(self._scouted, shares) as answers:
+            found = list(self._next_level(own))
+            for share, scouted in zip(shares, answers, strict=True):
+                if scouted is None or self._is_full(len(scouted[0])):
+                    found += self._next_level(share)
+                else:
+                    found += self._taken_again(share, scouted)
+        return found
+
+    def _scouted(self, share: list[Any]) -> _Scouted | None:
+        """What another process finds from these states; None: an invariant fails."""
+        rules, seen, key, new = self.rules, self.seen, self.key, set[Any]()
+        steps, fired = [], [0] * len(self.fired)
+        for number, state in enumerate(share):
+            for action, chosen, after in rules.successors(state):
+                fired[action] += 1
+                found = after if key is None else key(after)
+                if found in new or found in seen:
+                    continue
+                if not all(holds(after) for holds in self.checks):
+                    return None
+                if rules.within is None or rules.within(after):
+                    new.add(found)
+                    choices = rules.actions[action].fixed or rules.actions[action].choices(state)
+                    steps.append((number, action, choices.index(chosen)))
+        return steps, fired
+
+    def _taken_again(self, share: list[Any], scouted: _Scouted) -> Iterator[Any]:
+        """The states that its steps lead to, but for those that an earlier share has led to."""
+        steps, fired = scouted
+        self.fired = [own + more for own, more in zip(self.fired, fired, strict=True)]
+        seen, key, actions = self.seen, self.key, self.rules.actions
+        for number, which, place in steps:
+            state, action = share[number], actions[which]
+            chosen = (action.fixed or action.choices(state))[place]
+            after = action.rule(state, chosen) if len(action.domains) == 1 else action.rule(state, *chosen)
+            found = after if key is None else key(after)
+            if found not in seen:
+                seen[found] = state if key is None else key(state)
+                yield after
+
+    def _is_full(self, more: int) -> bool:
+        return self.states_max is not None and len(self.seen) + more > self.states_max
 
     def _next_level(self, level: list[Any]) -> Iterator[Any]:
         """The states that one step leads to, and that are new."""
