@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 
+from ..checkers.traces.reached import StatesReached
 from ..harness.campaigns.campaign import Campaign
 from ..harness.faults import kinds_of
 
@@ -133,10 +134,12 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         claims: one for each claim that was judged.
         groups: one for each group of runs.
+        states: how much of its specification they came through; None: it has none, or nobody asked.
     """
 
     claims: list[ClaimResult]
     groups: list[GroupResult]
+    states: StatesReached | None = None
 
 
 def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:

@@ -34,6 +34,7 @@ from .outcomes import SEEDS_PER_RUN, Outcomes, result_of_replay
 from .provenance import provenance
 from .registry import Registry, behaves_as
 from .results import ClaimResult, SystemResult
+from .specified import observed, reached_by
 
 RUNS: Final = 1000
 """How many seeds a run group has, unless somebody says otherwise."""
@@ -172,7 +173,7 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     if not claims:
         judged = [claim for claim in judged if _speaks_of(claim, options)] or judged
     _require_room(system, options)
-    groups = run_groups(judged, registry, options)
+    groups = [observed(group, registry, options) for group in run_groups(judged, registry, options)]
     seeds = range(options.seed, options.seed + (options.runs or RUNS))
     campaigns = [_over_all(seeds, group, options) for group in groups]
     with Runner(options) as runner:
@@ -184,7 +185,11 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
             with open_journal(options.results, provenance(groups, registry, seeds), seeds) as journal:
                 runner.run_to_end(campaigns, journal)
     outcomes = Outcomes(registry=registry, campaigns=campaigns, share_min=options.share_min, cut_short=runner.cut_short)
-    found = SystemResult(claims=[outcomes.result(claim, options.variant) for claim in judged], groups=outcomes.groups())
+    found = SystemResult(
+        claims=[outcomes.result(claim, options.variant) for claim in judged],
+        groups=outcomes.groups(),
+        states=reached_by(campaigns, registry),
+    )
     if runner.is_interrupted:
         raise Interrupted(found)
     return found

@@ -8,7 +8,7 @@ from typing import Annotated
 import typer
 
 from .campaigns import CampaignOptions
-from .face import Face
+from .face import Face, one_of
 from .listing import registry_of
 from .options import named
 from .status import Status, gravest, status_of
@@ -48,6 +48,9 @@ def run(
         ),
     ] = 0.0,
     beyond_budget: Annotated[bool, typer.Option(help="Leave the fault budget that it declares.")] = False,
+    guide: Annotated[
+        str | None, typer.Option(metavar="spec", help="Vary plans that reach new states of the specification.")
+    ] = None,
     options: CampaignOptions,
 ) -> Status:
     """Run one system until it fails, and show the failure made small.
@@ -60,6 +63,7 @@ def run(
     from ..claims import verification
     from ..histories.errors import UsageError
     from ..reports.answers import run_answer
+    from ..reports.reached import states_told
     from ..reports.tables import claims_table, groups_table
 
     if not keep_going and (results or require_share or not shrink):
@@ -82,6 +86,8 @@ def run(
             results=results,
             minimises=shrink,
             share_min=require_share,
+            counts_states=options.details,
+            is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
         try:
             found, status = verification.run_system(system, registry, told, claims), None
@@ -91,5 +97,7 @@ def run(
     if options.details:
         face.show(lambda: claims_table(found.claims, mutants))
         face.show(lambda: groups_table(found.groups))
-    face.tell({"claims": found.claims, "groups": found.groups})
+        if states := found.states:
+            face.show(lambda: states_told(states))
+    face.tell({"claims": found.claims, "groups": found.groups, **({"states": found.states} if found.states else {})})
     return status or gravest(status_of(row.verdict) for row in found.claims if row.required)

@@ -25,13 +25,18 @@ def judged_apart(mapping: Map, logs: Mapping[str, Iterable[Event]], window_s: fl
         logs: by their paths.
         window_s: how far their clocks may be apart.
     """
+    return combined(_named(run, _judged(mapping, parts, window_s)) for run, parts in runs_in(mapping, logs).items())
+
+
+def runs_in(mapping: Map, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs]:
+    """The events of each run, by its name."""
     runs: dict[Any, Logs] = defaultdict(lambda: defaultdict(list))
     for path, events in logs.items():
         for event in events:
             run = mapping.run_of(event)  # type: ignore[attr-defined]  # asked only of a map that has it
             if run is not None:
                 runs[run][path].append(event)
-    return combined(_named(run, _judged(mapping, parts, window_s)) for run, parts in runs.items())
+    return runs
 
 
 def _judged(mapping: Map, parts: Logs, window_s: float | None) -> Verdict:

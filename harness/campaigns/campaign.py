@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, Literal
 
 from .engines import Done, Job
+from .guide import Guide
 from .minimising import Minimal
 from .run_group import Judged, RunGroup, RunResult
 
@@ -90,6 +91,7 @@ class Campaign:
         fired: by kind of fault.
         findings: exceptions in handlers, with how often.
         unproven: why runs prove nothing whatever the claim, with how many of them: lost ones, too.
+        guide: knows which states of the specification the runs came through.
         taken: how many results were taken.
         first_digest: of the first seed's run.
         is_over: nothing more will be taken.
@@ -123,6 +125,7 @@ class Campaign:
         self.fired: Counter[str] = Counter()
         self.findings: Counter[str] = Counter()
         self.unproven: Counter[str] = Counter()
+        self.guide = Guide()
         self._until = until
         self._kinds = () if until == "failed" else group.kinds
         self._shown = {each.claim for each in group.properties if each.is_sometimes}
@@ -166,6 +169,9 @@ class Campaign:
         size = min(ROUND_MAX, max(ROUND_MIN, self._sent)) if self._sent else self._first
         seeds = self.seeds[self._sent : self._sent + size]
         self._sent += len(seeds)
+        if self.group.is_guided:
+            varied = self.group.varied
+            self.group = replace(self.group, varied={**varied, **self.guide.varied(seeds, varied)})
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
     def take(self, done: Done) -> Iterator[tuple[str, str]]:
@@ -183,6 +189,7 @@ class Campaign:
     def _count(self, seed: int, result: RunResult, lost: str) -> Iterator[tuple[str, str]]:
         self.first_digest = self.first_digest or result.digest
         self.fired.update(result.fired)
+        self.guide.take(seed, result.states)
         self.findings.update(result.findings)
         self.unproven.update([result.lacking] if result.lacking else [])
         for claim in self.open_claims:

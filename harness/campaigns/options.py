@@ -57,6 +57,8 @@ class Options:
         minimises: whether the first of each kind of failure is then made minimal in the end.
         share_min: which share of runs has to complete the minimum of the workload while faults act, for anything to be
             upheld.
+        counts_states: whether it is told which states of its specification the runs of a system came through; not with `results`.
+        is_guided: whether plans that reach new ones are varied further.
     """
 
     variant: str = "reference"
@@ -76,3 +78,5 @@ class Options:
     results: Path | None = None
     minimises: bool = True
     share_min: float = 0.0
+    counts_states: bool = False
+    is_guided: bool = False

@@ -5,8 +5,8 @@ A worker answers with words and counts only; a history is made again when somebo
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -19,7 +19,7 @@ from ..experiment import EXPERIMENT, experiment_plan
 from ..plan import Fences, Plan
 from ..shrinking.edits import prolonged, without_kinds
 from ..simulator.run import Run, run_plan
-from ..swarm import generate_plan, kinds_within
+from ..swarm import Inherited, generate_plan, kinds_within
 from ..system import System
 from .store import Store
 
@@ -79,6 +79,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         fired: by kind of fault.
         lacking: why the run proves nothing; "" when it may.
         findings: exceptions in handlers.
+        states: of the specification, that it came through; none where nobody looks.
     """
 
     digest: str = ""
@@ -87,6 +88,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     fired: dict[str, int] = {}
     lacking: str = ""
     findings: tuple[str, ...] = ()
+    states: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -101,6 +103,9 @@ class RunGroup:
         variant, mutants, workload, profile, nodes, beyond_budget, fences, settings: how its runs are made.
         kept: plans of failures that were kept, which it runs in place of those of seeds.
         store: where histories in progress are written; None writes none.
+        states: tells which states of the specification a run came through; None: nobody looks.
+        is_guided: whether plans that reach new ones are varied further.
+        varied: the seeds whose plans are such variations, with what each inherits.
     """
 
     system: System
@@ -117,6 +122,9 @@ class RunGroup:
     settings: tuple[tuple[str, Any], ...] = ()
     kept: tuple[Plan, ...] = ()
     store: Path | None = None
+    states: Callable[[Evidence], frozenset[str]] | None = None
+    is_guided: bool = False
+    varied: Mapping[int, Inherited] = field(default_factory=dict, hash=False)
 
     def __getstate__(self) -> dict[str, Any]:
         """All but what is loaded."""
@@ -160,7 +168,7 @@ class RunGroup:
             plan = experiment_plan(self.system, **about)
         else:
             about |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
-            plan = generate_plan(self.system, nodes=self.nodes, **about)
+            plan = generate_plan(self.system, nodes=self.nodes, inherited=self.varied.get(seed), **about)
         return replace(plan, fences=self.fences)
 
     def _adopted(self, plan: Plan) -> Plan:
@@ -196,6 +204,7 @@ class RunGroup:
             fired=dict(run.fired),
             lacking=self._lacking(run),
             findings=run.findings,
+            states=tuple(sorted(self.states(run.evidence))) if self.states else (),
         )
 
     def _judged(self, asked: Property, run: Run) -> Judged:
