@@ -31,9 +31,9 @@ def protocol_row(specification: Specification) -> dict[str, Any]:
 
 
 def protocol_table(rows: Iterable[Mapping[str, Any]]) -> RenderableType:
-    """The same for a reader's eyes."""
-    cells = [(row["protocol"], bounded(row["bounds"]), ", ".join(row["variants"]), row["what"]) for row in rows]
-    return Rows(("protocol", "bounds", "broken variants", "what"), cells)
+    """The same for a reader's eyes, on one screen: bounds and sources are left to `upheld spec show`."""
+    cells = [(row["protocol"], ", ".join(row["variants"]), row["what"].partition(" (")[0]) for row in rows]
+    return Rows(("protocol", "broken variants", "what"), cells)
 
 
 def bounded(bounds: Mapping[str, int]) -> str:
