@@ -124,7 +124,11 @@ def test_the_same_input_gives_the_same_object_but_for_the_timing(told: Callable[
 
 def test_the_matrix_of_mutants_names_the_claims_that_refute_each(upheld: Callable[..., Any]) -> None:
     rows = json.loads(upheld("list", "mutants", "--matrix", "--json").out)["mutants"]
-    assert {"system": "chat", "mutant": "no-deduplication", "refuted by": ["chat.no_duplicates (1)"]} in rows
+    assert {
+        "system": "chat",
+        "mutant": "no-deduplication",
+        "refuted by": ["chat.no_duplicates (1)", "chat.refines (1)"],
+    } in rows
 
 
 def test_where_the_terminal_knows_ascii_alone_it_is_json_nevertheless(
