@@ -136,6 +136,8 @@ def beginnings(chain: Numbers) -> Numbers:
 
 def operation_at(history: History, number: int) -> Operation:
     """The operation of that number."""
+    if len(history) <= 200:  # to make all of them once costs less than to make a few one by one
+        return history.operations[number]
     return operations(history.columns, history.pairing.take(np.array([number])))[0]
 
 
