@@ -22,7 +22,7 @@ from ..histories.errors import UsageError
 from ..reports.tables import claim_row
 
 
-class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+class Asked(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The arguments of `@pytest.mark.upheld(...)`.
 
     Attributes:
@@ -49,7 +49,7 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     undecided: Literal["fail", "skip"] = "fail"
 
 
-def asked(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> MarkerArguments:
+def asked(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> Asked:
     """What the markers of a test in this file ask for, the closest first.
 
     What one of them leaves open is taken from the next, so a class can name the system, and its tests the claims. `runs`
@@ -59,11 +59,11 @@ def asked(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> MarkerA
         UsageError: the marker has no such argument, or no such value for it.
     """
     told = {name: value for mark in reversed(marks) for name, value in mark.kwargs.items()}
-    known = f"The arguments of @pytest.mark.upheld are {', '.join(MarkerArguments.__struct_fields__)}, each by its name"
+    known = f"The arguments of @pytest.mark.upheld are {', '.join(Asked.__struct_fields__)}, each by its name"
     if any(mark.args for mark in marks):
         raise UsageError(known)
     try:
-        found = msgspec.convert({**told, **({"runs": runs} if runs else {})}, MarkerArguments)
+        found = msgspec.convert({**told, **({"runs": runs} if runs else {})}, Asked)
     except msgspec.ValidationError as error:
         raise UsageError(f"{error}. {known}") from error
     return msgspec.structs.replace(found, system=beside(found.system, file))
@@ -83,7 +83,7 @@ docket_of = registry_of
 """Another name for it, which test suites may use."""
 
 
-def hold(told: MarkerArguments, *, seed: int, store: Path) -> list[ClaimResult]:
+def hold(told: Asked, *, seed: int, store: Path) -> list[ClaimResult]:
     """Put the claims to the test; answers those that are not what the test expects.
 
     Raises:
@@ -96,7 +96,7 @@ def hold(told: MarkerArguments, *, seed: int, store: Path) -> list[ClaimResult]:
     return [] if is_caught else unexpected
 
 
-def judge(told: MarkerArguments, *, seed: int, store: Path) -> list[ClaimResult]:
+def judge(told: Asked, *, seed: int, store: Path) -> list[ClaimResult]:
     """Put the claims to the test; answers what came of each.
 
     Raises:

@@ -29,7 +29,7 @@ import pytest
 
 if TYPE_CHECKING:
     from ..claims.results import ClaimResult
-    from .campaign import MarkerArguments
+    from .campaign import Asked
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
 
 SIMULATED: Final = pytest.StashKey["Simulate"]()
@@ -126,7 +126,7 @@ def _hold(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
     pytest.fail(story(rows, again(_address(item), seed=first_seed(rows, seed), runs=runs)), pytrace=False)
 
 
-def _once_more(item: pytest.Item, wanted: MarkerArguments) -> list[ClaimResult]:
+def _once_more(item: pytest.Item, wanted: Asked) -> list[ClaimResult]:
     """The failure that the test had the last time, if it still has: nobody wants to wait for it again."""
     from msgspec.structs import replace
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from upheld import UsageError
-from upheld.testing.campaign import MarkerArguments, again, asked, hold
+from upheld.testing.campaign import Asked, again, asked, hold
 
 CELL = Path(__file__).resolve().parents[2] / "examples" / "cell.py"
 
@@ -22,7 +22,7 @@ def mark(**told: Any) -> Any:
 def test_what_a_test_leaves_open_is_taken_from_its_class() -> None:
     marks = [mark(claims="cell.linearizable"), mark(claims="no", runs=7)]
     told = asked(marks, CELL, runs=None)
-    assert told == MarkerArguments(system=str(CELL), claims="cell.linearizable", runs=7)
+    assert told == Asked(system=str(CELL), claims="cell.linearizable", runs=7)
     assert asked(marks, CELL, runs=3).runs == 3
 
 
@@ -31,7 +31,7 @@ def test_a_system_that_is_no_file_is_meant_by_its_name() -> None:
 
 
 def test_a_claim_that_says_nothing_about_a_variant_is_no_pass(tmp_path: Path) -> None:
-    about = MarkerArguments(system=str(CELL), claims="cell.linearizable", variant="as-stated")
+    about = Asked(system=str(CELL), claims="cell.linearizable", variant="as-stated")
     with pytest.raises(UsageError, match=r"cell\.linearizable says nothing about .*cell\.py as-stated"):
         hold(about, seed=0, store=tmp_path)
 
