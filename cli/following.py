@@ -8,6 +8,7 @@ import stat
 import sys
 from collections.abc import Iterator
 from contextlib import nullcontext
+from dataclasses import replace
 from math import inf
 from pathlib import Path
 from time import monotonic, sleep
@@ -38,9 +39,10 @@ def followed(path: str, reading: ReadingOptions, question: Question, line: Progr
         nullcontext(sys.stdin.buffer) if path == "-" else Path(path).open("rb") as file,
         Follower(question=question, reading=reading, name=STANDARD_INPUT if path == "-" else path) as follower,
     ):
-        due = monotonic() + PAUSE_S
+        due, unread = monotonic() + PAUSE_S, tuple[str, ...]()
         try:
-            for lines in _lines(file.fileno(), path, reading, until):
+            for lines, rest in _lines(file.fileno(), path, reading, until):
+                unread = ("the last line has no end yet, and was not judged",) if rest.strip() else ()
                 if not follower.add_lines(lines) and (began := monotonic()) > due:
                     line.told = f"following {path}: {follower.verdict().operations:,} operations"
                     due = monotonic() + max(PAUSE_S, 4 * (monotonic() - began))
@@ -48,11 +50,15 @@ def followed(path: str, reading: ReadingOptions, question: Question, line: Progr
                     break
         except KeyboardInterrupt:
             return follower.last, True
-        return follower.verdict(), False
+        verdict = follower.verdict()
+        return verdict if follower.is_refuted else replace(verdict, notes=(*verdict.notes, *unread)), False
 
 
-def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Iterator[bytes]:
-    """Whole lines as they are written, and nothing after each pause; what the file holds when the time is over is still read."""
+def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Iterator[tuple[bytes, bytes]]:
+    """Whole lines as they are written, or nothing after a pause, with the line that is begun.
+
+    What the file holds when the time is over is still read.
+    """
     is_file = stat.S_ISREG(os.fstat(file).st_mode)
     rest, taken, size = b"", 0, os.fstat(file).st_size
     while (is_in_time := monotonic() < until) or (is_file and taken < size):
@@ -63,11 +69,11 @@ def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Itera
         more = os.read(file, PIECE_BYTES) if is_ready else b""
         if is_ready and not more:
             if not is_file or path == "-":
-                yield rest
+                yield rest, b""
                 return
             sleep(PAUSE_S)
         taken += len(more)
         lines, end, rest = (rest + more).rpartition(b"\n")
         if len(rest) > reading.limits.line_bytes_max:
             raise reading.limits.exceeded("line_bytes_max", "the line has more bytes").located(path=path)
-        yield lines + end
+        yield lines + end, rest

@@ -14,7 +14,7 @@ from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.history import History, HistoryBuilder
 from ...histories.turns import READS
 from ...histories.values import Value, identity
-from ...specs.model import Model, is_shipped, member
+from ...specs.model import ActsAs, Model, acts_as, is_shipped, member
 from ...specs.objects.queue import Queue
 from ..linearizability.direct import settled
 from ..linearizability.engine import engine_for
@@ -49,6 +49,14 @@ class Resumed:
     def initial(self) -> Any:
         """That state."""
         return self._state
+
+    @property
+    def acts_as(self) -> ActsAs | None:
+        """A register that begins with that value, while nobody clears it: that would bring back what it began with."""
+        acts = acts_as(self._model) if is_shipped(self._model) else None
+        if acts is None or acts.kind != "register":
+            return None
+        return ActsAs(acts.kind, {name: word for name, word in acts.words.items() if word != "clear"}, self.cells_start)
 
     @property
     def touches(self) -> Any:
@@ -91,13 +99,14 @@ class Tail:
 
     def _order(self, history: History, steps_max: int | None) -> Sequence[int] | None:
         """The invocations in an order that explains the answers, if one is found."""
-        known = settled(history, self._model, None) if self._is_container else None
+        model = self._model if self._is_container else Resumed(self._model, self._state)
+        known = settled(history, model, None)
         if known is not None and known.refuted is not None:
             return None
         if known is not None and (order := next(known.named_orders)[1]) is not None:
             self.is_proving |= any(known.observed)
             return [*order.tolist()]
-        case = prepare(history, self._model if self._is_container else Resumed(self._model, self._state))
+        case = prepare(history, model)
         (found,) = searched(case, engine_for(case, None), steps_max, one_refutes=True)
         self.is_proving = self.is_proving or any(observed(case))
         return None if found.order is None else [*case.shards[0].invocation[[*found.order]].tolist()]
