@@ -243,6 +243,14 @@ class History(Sequence[Event]):
         """
         return _AsTimed(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
 
+    def pinned(self) -> History:
+        """The same, but its parts keep their places in real time. Else what is left out may decide how equal times are ordered."""
+        if self.header.order == "lines":
+            return self
+        found = _Pinned(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
+        found.places = self._places
+        return found
+
     def in_order(self) -> History:
         """The same events in real-time order, for those to whom the order of lines tells it."""
         if self.header.order == "lines":
@@ -295,6 +303,23 @@ class _AsTimed(History):
     @property
     def _places(self) -> npt.NDArray[np.int64]:
         return ranks(self.columns.index, self.columns.time)
+
+
+class _Pinned(History):
+    """One that has the places of the whole that it is a part of."""
+
+    places: npt.NDArray[np.int64] | None = None
+
+    @property
+    def _places(self) -> npt.NDArray[np.int64]:
+        return super()._places if self.places is None else self.places
+
+    def _select(self, chosen: Any) -> History:
+        part = _Pinned(
+            self.columns.take(chosen), header=self.header, notes=self.notes, path=self.path, lines=self.lines
+        )
+        part.places = self._places[chosen]
+        return part
 
 
 class HistoryBuilder(ColumnsBuilder):

@@ -163,7 +163,7 @@ class Settled:
         """The events of these operations."""
         pairing = self.history.pairing.take(chosen)
         ends = pairing.completion[pairing.completion != ABSENT]
-        return self.history.at_rows(np.concatenate((pairing.invocation, ends)))
+        return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))
 
 
 def settled(history: History, model: Model[Any], engine: str | None) -> Settled | None:

@@ -342,3 +342,26 @@ def test_a_long_history_of_a_lock_is_refuted_where_two_have_it() -> None:
     assert verdict.anomaly.story[0] == (
         "After acquire() returned true, acquire() must return false, since the lock is held; it returned true."
     )
+
+
+TIED = """
+0 invoke cas x: [2,3] time=2
+0 ok cas x: true time=3
+0 invoke read x: time=3
+0 ok read x: 3 time=4
+1 invoke write x: 2 time=2
+1 ok write x: time=5
+1 invoke read x: time=6
+1 ok read x: 3 time=6
+2 invoke write x: 1 time=0
+2 ok write x: time=1
+2 invoke read x: time=1
+2 ok read x: null time=8
+3 invoke write y: 1 time=4
+3 ok write y: time=5
+"""
+
+
+def test_one_key_is_told_in_the_order_of_the_whole_where_other_keys_decide_between_equal_times(engine: Engine) -> None:
+    history = parse(TIED, header=Header(order="time", clock_error_ns=1))
+    assert 'read("x")' in story(check_linearizability(history, "cas-register", engine=engine))
