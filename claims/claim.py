@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, Literal, TypeAlias
 
 from ..checkers.verdict import Judge, Verdict
@@ -13,7 +13,7 @@ Antecedent: TypeAlias = Callable[[Evidence], int]
 """How often the claim was at risk in a run; a run in which it never was proves nothing."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True)
 class Trials:
     """Put to the test by runs. Claims with the same system, workload and faults share their runs.
 
@@ -29,10 +29,11 @@ class Trials:
         nodes: how many there are; None lets plans draw one of the system's sizes.
     """
 
+    judge: Judge
+    _: KW_ONLY
     system: str
     workload: str
     faults: str
-    judge: Judge
     blames: frozenset[str] = frozenset()
     settings: Mapping[str, Any] = field(default_factory=dict)
     nodes: int | None = None

@@ -10,7 +10,7 @@ from ...checkers.convergence.reunion import Reunited
 from ...checkers.invariants import Bank
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
-from ...checkers.verdict import Judge, on_history
+from ...checkers.verdict import on_history
 from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import RARELY_TO_OFTEN, Usage, drawn, final_reads, places, spread
@@ -20,11 +20,12 @@ from ...histories.values import Map
 from ...impl.cap.bank import as_meant, as_written
 from ...impl.cap.bank.mutants import MUTANTS
 from ...impl.cap.bank.reference import BankClient, ReplicatedBank
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import SECOND, Dice, Invocation
 from ...specs.model import Call
 from ...specs.objects.bank import Bank as BankModel
 from ..claim import Claim, Trials
 from ..consensus.risks import consensus_bound_ns, leader_crashes, longest_election_ns
+from ..parameters import LOG_SETTINGS, USUAL_FAULTS
 from .checkers.availability import SilentWithoutQuorum
 from .checkers.simultaneity import Conserved
 
@@ -62,52 +63,25 @@ def transfers(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
     return [*planned, *final_reads(stage, (None,), "read")]
 
 
-SETTINGS: Final = {
-    "accounts": OPENING,
-    "election_min_ns": 50 * MS,
-    "election_max_ns": 100 * MS,
-    "heartbeat_ns": 17 * MS,
-    "retry_ns": 100 * MS,
-    "sessions_max": 1000,
-    "snapshot_every": 20,
-    "recovery_ns": 4 * SECOND,
-}
+SETTINGS: Final = {"accounts": OPENING, **LOG_SETTINGS, "recovery_ns": 4 * SECOND}
 """Those of Raft, by which all variants are judged."""
 
 WORKLOADS: Final = {"transfers": Usage(transfers, {"transfer": 2, "read": 2})}
 
+_variant: Final = partial(Variant, workloads=WORKLOADS, settings=SETTINGS, runs=40)
 SYSTEM: Final = System(
     name="bank",
     variants={
-        "reference": Variant(
+        "reference": _variant(
             nodes=ReplicatedBank,
             client=BankClient,
-            workloads=WORKLOADS,
             mutants=MUTANTS,
-            settings=SETTINGS,
             ranges={"snapshot_every": lambda dice: dice.choice((0, 20, 5))},
-            runs=40,
         ),
-        "as-written": Variant(
-            nodes=as_written.BankNode,
-            client=as_written.BankingSystem,
-            workloads=WORKLOADS,
-            settings=SETTINGS,
-            front="both",
-            runs=40,
-        ),
-        "as-meant": Variant(
-            nodes=as_meant.BankNode,
-            client=as_meant.BankingSystem,
-            workloads=WORKLOADS,
-            settings=SETTINGS,
-            front="both",
-            runs=40,
-        ),
+        "as-written": _variant(nodes=as_written.BankNode, client=as_written.BankingSystem, front="both"),
+        "as-meant": _variant(nodes=as_meant.BankNode, client=as_meant.BankingSystem, front="both"),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}), crashed_max="all", torn=True
-    ),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True),
     sizes=(1, 2, 3, 4, 5),
     experiment=Experiment(
         write=Invocation("transfer", argument=Map({"from": "a", "to": "b", "amount": 1})),
@@ -139,16 +113,14 @@ def lost_coordinators(evidence: Evidence) -> int:
     return sum(each.action == "transfer" and each.outcome is Kind.INFO for each in evidence.history.operations)
 
 
-def trials(judge: Judge) -> Trials:
-    """All claims about the bank share their runs."""
-    return Trials(system="bank", workload="transfers", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="bank", workload="transfers", faults="storm")
+"""All claims about the bank share their runs."""
 
 
 GUIDE: Final = "guide, 1, Banking System"
-VARIANTS: Final = ("reference", "as-written", "as-meant")
 BOUND: Final = "20 largest election timeouts and a client timeout after the heal"
 
-_claim: Final = partial(Claim, chapter="cap")
+_claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 
 CLAIMS: Final = (
     _claim(
@@ -158,7 +130,6 @@ CLAIMS: Final = (
         by=trials(
             on_history(Bank(accounts=tuple(OPENING), total=sum(OPENING.values()), may_be_negative=True, may_grow=True))
         ),
-        variants=VARIANTS,
         killers=("credits-first",),
     ),
     _claim(
@@ -167,7 +138,6 @@ CLAIMS: Final = (
         source=f"{GUIDE}: 'insufficient funds'",
         by=trials(on_history(Bank(accounts=tuple(OPENING), may_vary=True, may_grow=True))),
         antecedent=overdrafts,
-        variants=VARIANTS,
         killers=("no-funds-check",),
     ),
     _claim(
@@ -175,7 +145,6 @@ CLAIMS: Final = (
         statement="No replica ever shows a debit without its credit.",
         source=f"{GUIDE}: 'Perform transfer atomically'",
         by=trials(Conserved()),
-        variants=VARIANTS,
         killers=("applies-in-two-steps",),
     ),
     _claim(
@@ -186,7 +155,6 @@ CLAIMS: Final = (
         by=trials(Reunited(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=lost_coordinators,
         bound=BOUND,
-        variants=VARIANTS,
         killers=("forgets-decision",),
     ),
     _claim(
@@ -194,20 +162,13 @@ CLAIMS: Final = (
         statement="Transfers and reads are linearizable.",
         source=f"{GUIDE}: 'CP System: Prioritizes Consistency over Availability'",
         by=trials(on_history(Linearizable(BANK, steps_max=STEPS_MAX))),
-        variants=VARIANTS,
         killers=("reads-any-replica",),
     ),
     _claim(
         id="bank.blocks_in_partition",
         statement="During a partition no transfer that is invoked after it began is acknowledged without a quorum.",
         source=f"{GUIDE}: 'If network partition occurs, the system becomes unavailable to maintain consistency'",
-        by=Trials(
-            system="bank",
-            workload="experiment",
-            faults="partition",
-            judge=SilentWithoutQuorum(actions=("transfer",)),
-        ),
-        variants=VARIANTS,
+        by=trials(SilentWithoutQuorum(actions=("transfer",)), workload="experiment", faults="partition"),
         killers=("commits-without-quorum",),
     ),
     _claim(
@@ -218,7 +179,6 @@ CLAIMS: Final = (
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
         antecedent=lost_coordinators,
         bound=BOUND,
-        variants=VARIANTS,
         killers=("never-unlocks",),
     ),
 )

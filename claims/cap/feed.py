@@ -11,7 +11,7 @@ from ...checkers.convergence.agreement import Lossless
 from ...checkers.convergence.appearance import Retained
 from ...checkers.invariants.sets import SetFull
 from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Judge, Refuted, Undecided, Verdict
+from ...checkers.verdict import Refuted, Undecided, Verdict
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Experiment, Stage, System, Variant
@@ -27,7 +27,7 @@ from ...impl.cap.feed.reference import FeedNode
 from ...impl.node import MS, Dice, Invocation
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
-from ..parameters import setting
+from ..parameters import USUAL_FAULTS, setting
 from .checkers.copies import CopiesExpire
 from .classes import answers_in_time
 from .risks import acknowledged_in_cuts, crashes_after
@@ -80,41 +80,20 @@ SETTINGS: Final = {
 }
 """The guide's five minutes are so short that copies expire within a run. Recovery is as long as posts have to spread."""
 
+_variant: Final = partial(Variant, workloads=WORKLOADS, runs=40, settings=SETTINGS)
 SYSTEM: Final = System(
     name="feed",
     variants={
-        "reference": Variant(
+        "reference": _variant(
             nodes=FeedNode,
             client=FeedClient,
-            workloads=WORKLOADS,
-            runs=40,
             mutants=MUTANTS,
-            settings=SETTINGS,
             ranges={"batch_max": lambda dice: dice.choice((64, 64, 3))},
         ),
-        "as-written": Variant(
-            nodes=as_written.FeedNode,
-            client=as_written.SocialMediaSystem,
-            workloads=WORKLOADS,
-            runs=40,
-            settings=SETTINGS,
-            front="both",
-        ),
-        "as-meant": Variant(
-            nodes=as_meant.FeedNode,
-            client=as_meant.SocialMediaSystem,
-            workloads=WORKLOADS,
-            runs=40,
-            settings=SETTINGS,
-            front="both",
-        ),
+        "as-written": _variant(nodes=as_written.FeedNode, client=as_written.SocialMediaSystem, front="both"),
+        "as-meant": _variant(nodes=as_meant.FeedNode, client=as_meant.SocialMediaSystem, front="both"),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}),
-        crashed_max="all",
-        torn=True,
-        forsaken=True,
-    ),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True, forsaken=True),
     sizes=(2, 3, 4, 5, 6, 7),
     clients_pinned=True,
     experiment=Experiment(
@@ -191,25 +170,22 @@ def crashes_after_posts(evidence: Evidence) -> int:
     return crashes_after(evidence, "post")
 
 
-def trials(judge: Judge) -> Trials:
-    """Most claims about the feed share their runs."""
-    return Trials(system="feed", workload="posting", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="feed", workload="posting", faults="storm")
+"""Most claims about the feed share their runs."""
 
 
 GUIDE: Final = "guide, 1, Social Media Feed"
-VARIANTS: Final = tuple(SYSTEM.variants)
 STORING: Final = ("reference", "as-meant")
 """Those with anything to lose, or to show: as written, no node ever has a post."""
 
-_claim: Final = partial(Claim, chapter="cap")
+_claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 
 CLAIMS: Final = (
     _claim(
         id="feed.available",
         statement="Every request that reaches a live node is answered within the client timeout, partition or not.",
         source=f"{GUIDE}: 'AP System: Prioritizes Availability over Consistency'",
-        by=Trials(system="feed", workload="experiment", faults="partition", judge=answers_in_time),
-        variants=VARIANTS,
+        by=trials(answers_in_time, workload="experiment", faults="partition"),
         killers=("waits-for-majority",),
     ),
     _claim(
@@ -220,7 +196,6 @@ CLAIMS: Final = (
         by=trials(spread_everywhere),
         antecedent=posts_in_cuts,
         bound="10 periods of anti-entropy and 4 of the largest delays after the heal",
-        variants=VARIANTS,
         killers=("no-anti-entropy",),
     ),
     _claim(
@@ -229,7 +204,6 @@ CLAIMS: Final = (
         source=f"{GUIDE}, `AddPost`, which returns no error",
         by=trials(Kept()),
         antecedent=crashes_after_posts,
-        variants=VARIANTS,
         killers=("acknowledges-before-sync",),
     ),
     _claim(
@@ -252,14 +226,12 @@ CLAIMS: Final = (
         id="feed.cache_bound",
         statement="A copy that is shown when no node answers was fetched at most five minutes ago.",
         source=f"{GUIDE}, `GetUserFeed`: '5*time.Minute'",
-        by=Trials(
-            system="feed",
+        by=trials(
+            CopiesExpire(bound=cache_ns),
             workload="reading",
             faults="crash",
-            judge=CopiesExpire(bound=cache_ns),
             settings={"retry_ns": 10 * MS, "health_ns": 10 * MS},
         ),
-        variants=VARIANTS,
         killers=("no-expiry",),
     ),
     _claim(
@@ -267,7 +239,6 @@ CLAIMS: Final = (
         statement="In a session that stays with one node users see their own posts.",
         source="what people expect of a feed; the guide does not say it",
         by=trials(Kept(own=True)),
-        variants=VARIANTS,
         killers=("reads-old-snapshot",),
     ),
 )

@@ -35,6 +35,8 @@ def no_more_is_given_up(found: Mapping[str, Verdict]) -> Verdict:
 
 
 _claim: Final = partial(Claim, chapter="cap")
+_of_raft: Final = partial(Trials, system="raft-kv", workload="key-value", faults="calm")
+_experiment: Final = partial(Trials, workload="experiment", faults="partition")
 
 CLAIMS: Final = (
     _claim(
@@ -56,7 +58,7 @@ CLAIMS: Final = (
         id="cap.same_data_same_time",
         statement="All nodes see the same data at the same time.",
         source="guide, 1, Understanding the CAP Theorem: 'All nodes see the same data at the same time'",
-        by=Trials(system="raft-kv", workload="key-value", faults="calm", judge=Simultaneous()),
+        by=_of_raft(Simultaneous()),
         variants=("as-stated",),
         required=False,
     ),
@@ -64,7 +66,7 @@ CLAIMS: Final = (
         id="cap.consistency_rejects",
         statement="On a side of a partition without a quorum a system that keeps consistency answers nothing.",
         source=f"{GUIDE}: 'Consistency: Reject requests to maintain data consistency'",
-        by=Trials(system="bank", workload="experiment", faults="partition", judge=SilentWithoutQuorum()),
+        by=_experiment(SilentWithoutQuorum(), system="bank"),
         variants=("reference", "as-written", "as-meant"),
         killers=("commits-without-quorum",),
     ),
@@ -73,26 +75,15 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Because of a partition a system that keeps availability answers with stale data.",
         source=f"{GUIDE}: 'Availability: Accept requests but may serve stale data'",
-        by=Trials(
-            system="feed",
-            workload="experiment",
-            faults="partition",
-            judge=on_history(Linearizable(AppendList("post"))),
-            blames=frozenset({"partition"}),
-        ),
+        by=_experiment(on_history(Linearizable(AppendList("post"))), system="feed", blames=frozenset({"partition"})),
         variants=("reference", "as-written", "as-meant"),
     ),
     _claim(
         id="cap.single_node_ca",
         statement="A single node is linearizable and answers everything: no partition can cut it in two.",
         source="guide, 1, `ChooseSystem`: 'CA System - Single node database'",
-        by=Trials(
-            system="raft-kv",
-            workload="key-value",
-            faults="calm",
-            judge=all_of(on_history(Linearizable(KeyValue())), answers_in_time),
-            settings={"sessions_max": 1000},
-            nodes=1,
+        by=_of_raft(
+            all_of(on_history(Linearizable(KeyValue())), answers_in_time), settings={"sessions_max": 1000}, nodes=1
         ),
         killers=("reads-cache",),
     ),

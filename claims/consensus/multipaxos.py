@@ -12,7 +12,7 @@ from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePer
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Judge, on_history
+from ...checkers.verdict import on_history
 from ...harness.system import Experiment, System, Variant
 from ...harness.workloads import GetsAndPuts
 from ...impl.consensus.client import StoreClient
@@ -22,6 +22,7 @@ from ...impl.node import MS, SECOND, Dice, Invocation
 from ...specs.maps.multi_paxos import MAP as MULTI_PAXOS
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
+from ..parameters import LOG_SETTINGS
 from .paxos import BUDGET, crashes_of_acceptors
 from .risks import (
     consensus_bound_ns,
@@ -32,15 +33,7 @@ from .risks import (
     retried_writes,
 )
 
-SETTINGS: Final = {
-    "election_min_ns": 50 * MS,
-    "election_max_ns": 100 * MS,
-    "heartbeat_ns": 17 * MS,
-    "retry_ns": 100 * MS,
-    "sessions_max": 1000,
-    "snapshot_every": 1000,
-    "recovery_ns": 4 * SECOND,
-}
+SETTINGS: Final = {**LOG_SETTINGS, "snapshot_every": 1000, "recovery_ns": 4 * SECOND}
 """As those of Raft. Recovery outlasts every bound."""
 
 
@@ -70,9 +63,8 @@ SYSTEM: Final = System(
 )
 
 
-def trials(judge: Judge) -> Trials:
-    """All claims about Multi-Paxos share their runs."""
-    return Trials(system="multipaxos", workload="key-value", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="multipaxos", workload="key-value", faults="storm")
+"""All claims about Multi-Paxos share their runs."""
 
 
 GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"

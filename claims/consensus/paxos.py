@@ -11,7 +11,7 @@ from ...checkers.consensus.paxos import ChosenByQuorum, ChosenStays, OneValuePer
 from ...checkers.consensus.under_faults import DecidesAmongRivals
 from ...checkers.runs.progress import Progress
 from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Judge, on_history
+from ...checkers.verdict import on_history
 from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import RARELY_TO_OFTEN, Usage, drawn, final_reads, spread
@@ -161,9 +161,8 @@ def is_proposal(operation: Operation, _evidence: Evidence) -> bool:
     return operation.action == "propose"
 
 
-def trials(judge: Judge) -> Trials:
-    """All claims but the duel share their runs."""
-    return Trials(system="paxos", workload="decree", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="paxos", workload="decree", faults="storm")
+"""All claims but the duel share their runs."""
 
 
 GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
@@ -232,12 +231,8 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Without a back-off, two proposers can keep each other from deciding for as long as the run lasts.",
         source=f"{SIMPLE}, 2.4: 'two proposers each keep issuing a sequence of proposals'",
-        by=Trials(
-            system="paxos",
-            workload="duel",
-            faults="calm",
-            judge=DecidesAmongRivals(),
-            settings={"back_off": False, "retry_ns": 100 * SECOND},
+        by=trials(
+            DecidesAmongRivals(), workload="duel", faults="calm", settings={"back_off": False, "retry_ns": 100 * SECOND}
         ),
     ),
 )

@@ -23,7 +23,7 @@ from ...checkers.consensus.under_faults import DecidesInStorm, LedThroughCuts
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Judge, all_of, on_history
+from ...checkers.verdict import all_of, on_history
 from ...harness.faults import FAULTS
 from ...harness.system import Budget, Experiment, System, Variant
 from ...harness.workloads import GetsAndPuts
@@ -37,6 +37,7 @@ from ...impl.node import MS, SECOND, Dice, Invocation
 from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
+from ..parameters import LOG_SETTINGS
 from .risks import (
     WRITES,
     changes_under_faults,
@@ -55,12 +56,7 @@ from .risks import (
 )
 
 SETTINGS: Final = {
-    "election_min_ns": 50 * MS,
-    "election_max_ns": 100 * MS,
-    "heartbeat_ns": 17 * MS,
-    "retry_ns": 100 * MS,
-    "sessions_max": 1000,
-    "snapshot_every": 20,
+    **LOG_SETTINGS,
     "batch_max": 64,
     "window": 8,
     "pre_vote": True,
@@ -110,9 +106,8 @@ SYSTEM: Final = System(
 )
 
 
-def trials(judge: Judge) -> Trials:
-    """All claims about Raft share their runs."""
-    return Trials(system="raft-kv", workload="key-value", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="raft-kv", workload="key-value", faults="storm")
+"""All claims about Raft share their runs."""
 
 
 SAFE: Final = all_of(
@@ -177,11 +172,9 @@ CLAIMS: Final = (
         statement="While messages are late, no decision may be made, although none is lost and at most one node is down.",
         source="Fischer, Lynch and Paterson, Impossibility of Distributed Consensus with One Faulty Process; the guide does "
         "not say it",
-        by=Trials(
-            system="raft-kv",
-            workload="key-value",
+        by=trials(
+            DecidesInStorm(bound=twenty_elections_ns, asks=is_write),
             faults="delay",
-            judge=DecidesInStorm(bound=twenty_elections_ns, asks=is_write),
             blames=frozenset({"delay"}),
             settings=HASTY,
         ),
@@ -314,11 +307,9 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Without pre-vote and check-quorum, a partially connected cluster gets no stable leader.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 4.2.3 and 9.6; the guide does not say it",
-        by=Trials(
-            system="raft-kv",
-            workload="key-value",
+        by=trials(
+            LedThroughCuts(timeout=longest_election_ns),
             faults="partition",
-            judge=LedThroughCuts(timeout=longest_election_ns),
             blames=frozenset({"partition"}),
             settings={"pre_vote": False, "check_quorum": False},
         ),
@@ -327,7 +318,7 @@ CLAIMS: Final = (
         id="raft.membership",
         statement="Safety and linearizability hold while single servers join and leave.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 4.1; the guide does not say it",
-        by=Trials(system="raft-kv", workload="key-value", faults=MEMBERSHIP, judge=SAFE),
+        by=trials(SAFE, faults=MEMBERSHIP),
         antecedent=changes_under_faults,
         variants=("reference",),
         killers=("membership-without-commit",),
@@ -336,13 +327,7 @@ CLAIMS: Final = (
         id="raft.snapshots",
         statement="Safety and linearizability hold through snapshots and log compaction.",
         source=f"{RAFT}, 7; the guide does not say it",
-        by=Trials(
-            system="raft-kv",
-            workload="key-value",
-            faults="loss,duplication,delay,partition,crash",
-            judge=SAFE,
-            settings={"snapshot_every": 8},
-        ),
+        by=trials(SAFE, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
         antecedent=installed_snapshots,
         variants=("reference",),
         killers=("snapshot-drops-sessions",),

@@ -12,7 +12,7 @@ from ...checkers.convergence.appearance import DuplicateFree
 from ...checkers.convergence.eventual import Delivered, missing_at_heal
 from ...checkers.sequential.total_order import OneOrder
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Judge, Verdict, on_history, on_trace
+from ...checkers.verdict import Verdict, on_history, on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Experiment, Stage, System, Variant
@@ -26,6 +26,7 @@ from ...impl.node import MS, SECOND, Dice, Invocation
 from ...specs.maps.chat import MAP as CAUSAL_BROADCAST
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
+from ..parameters import USUAL_FAULTS
 from .risks import caused_messages, copies, overtaking_arrivals
 
 POSTS: Final = ("send", "reply")
@@ -85,9 +86,7 @@ SYSTEM: Final = System(
             settings={**SETTINGS, "retry_ns": 0},
         ),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}), crashed_max="all", torn=True
-    ),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True),
     sizes=(2, 3, 4, 5, 6, 7),
     clients_pinned=True,
     experiment=Experiment(
@@ -109,9 +108,8 @@ def missing(evidence: Evidence) -> int:
     return missing_at_heal(evidence, POSTS)
 
 
-def trials(judge: Judge) -> Trials:
-    """All claims about the chat share their runs."""
-    return Trials(system="chat", workload="conversation", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="chat", workload="conversation", faults="storm")
+"""All claims about the chat share their runs."""
 
 
 GUIDE: Final = "guide, 5, Vector Clocks"

@@ -15,7 +15,7 @@ from ...checkers.crdt.maps import EachKey
 from ...checkers.crdt.noted import CrdtChecker, Lawful, Specified
 from ...checkers.crdt.registers import LastWriterWins, MultiValue
 from ...checkers.crdt.sets import AddWins, ObservedRemove, TwoPhase
-from ...checkers.verdict import Judge, on_trace
+from ...checkers.verdict import on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Experiment, Stage, System, Variant
@@ -29,6 +29,7 @@ from ...impl.convergence.crdts.reference import Replica
 from ...impl.node import MS, Dice, Invocation
 from ...specs.objects.register import Register
 from ..claim import Claim, Trials
+from ..parameters import USUAL_FAULTS
 from .risks import concurrent_updates, updates_missing_at_heal
 
 Change: TypeAlias = tuple[str, Value, Value]
@@ -104,11 +105,7 @@ SYSTEM: Final = System(
             runs=30,
         ),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "reordering", "partition", "crash"}),
-        crashed_max="all",
-        torn=True,
-    ),
+    budget=Budget(faults=USUAL_FAULTS | {"reordering"}, crashed_max="all", torn=True),
     sizes=(2, 3, 4, 5),
     clients_pinned=True,
     experiment=Experiment(write=Invocation("write", argument=1), read=Invocation("read"), model=Register()),
@@ -191,36 +188,28 @@ TYPES: Final[Mapping[str, Type]] = {
 
 def claims_about(of: str, told: Type) -> Iterator[Claim]:
     """The four claims about a data type."""
+    trials = partial(Trials, system="crdts", workload="rounds", faults="storm", settings={"type": of})
 
-    def trials(judge: Judge) -> Trials:
-        return Trials(system="crdts", workload="rounds", faults="storm", judge=judge, settings={"type": of})
-
-    claim = partial(Claim, chapter="convergence", variants=("reference",))
+    claim = partial(Claim, chapter="convergence", variants=("reference",), antecedent=concurrent_updates)
     yield claim(
         id=f"crdt.{of}.laws",
-        kind="always",
         statement=f"{told.name}: states merge in any order and any number of times to the same state, and only grow.",
         source=f"{STUDY}, 2.3.1, monotonic semilattices; {GUIDE}",
         by=trials(Lawful(hosted)),
-        antecedent=concurrent_updates,
         killers=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{of}.convergent",
-        kind="always",
         statement=f"{told.name}: replicas that have taken in the same updates have the same state.",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",
         by=trials(on_trace(StronglyConvergent())),
-        antecedent=concurrent_updates,
         killers=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{of}.semantics",
-        kind="always",
         statement=f"{told.name}: of the updates that it has taken in, a replica shows {told.shows}.",
         source=told.source,
         by=trials(Specified(told.specification)),
-        antecedent=concurrent_updates,
         killers=told.killers,
     )
     yield claim(

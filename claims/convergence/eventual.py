@@ -7,7 +7,7 @@ from functools import partial
 from typing import Final
 
 from ...checkers.convergence.spread import WithinSomeBound
-from ...checkers.verdict import Undecided, Upheld, Verdict
+from ...checkers.verdict import Upheld, Verdict, gravest
 from ...impl.node import MS
 from ..claim import Claim, Derived, Trials
 
@@ -19,14 +19,9 @@ PROMISES: Final = ("feed.converges", "catalog.converges", "profiles.converges", 
 
 def all_hold(found: Mapping[str, Verdict]) -> Verdict:
     """Upheld when all are; otherwise the first that is refuted, or else the first that nobody knows."""
-    open_ones = [verdict for verdict in found.values() if not isinstance(verdict, Upheld)]
-    if open_ones:
-        return min(open_ones, key=lambda verdict: isinstance(verdict, Undecided))
-    return Upheld(
-        checker="all-hold",
-        method=f"{len(found)} claims are upheld",
-        operations=sum(verdict.operations for verdict in found.values()),
-    )
+    operations = sum(verdict.operations for verdict in found.values())
+    upheld = Upheld(checker="all-hold", method=f"{len(found)} claims are upheld", operations=operations)
+    return gravest(found.values(), upheld)
 
 
 _claim: Final = partial(Claim, chapter="convergence")

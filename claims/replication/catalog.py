@@ -24,7 +24,7 @@ from ...impl.replication.catalog.reference import Catalog
 from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ..claim import Claim, Trials
 from ..consensus.risks import consensus_bound_ns, leader_changes, leader_crashes, longest_election_ns
-from ..parameters import client_timeout_ns
+from ..parameters import USUAL_FAULTS, client_timeout_ns
 from .checkers.primary import EndsAsPrimary, PastStates
 from .checkers.reading_replicas import AnswersWithoutPrimary, ClientsSurvive, SearchMatchesGet
 from .registers import Shelf, reflects_recent_writes, reflects_writes
@@ -44,38 +44,31 @@ SETTINGS: Final = {
 }
 """Recovery outlasts every bound."""
 
+_variant: Final = partial(Variant, settings=SETTINGS, runs=40)
 SYSTEM: Final = System(
     name="catalog",
     variants={
-        "reference": Variant(
+        "reference": _variant(
             nodes=Catalog,
             client=CatalogClient,
             workloads={"shopping": Shopping(), "browsing": Shopping(roams=True, minimum={})},
             mutants=MUTANTS,
-            settings=SETTINGS,
             ranges={
                 "snapshot_every": lambda dice: dice.choice((0, 20, 5)),
                 "max_staleness_ns": lambda dice: dice.choice((100, 300, 1000)) * MS,
             },
-            runs=40,
         ),
-        "as-written": Variant(
+        "as-written": _variant(
             nodes=ProductDatabase,
             client=ProductCatalog,
             workloads={
                 "shopping": Shopping(actions=("add", "update", "get", "search")),
                 "browsing": Shopping(actions=("add", "update", "get", "search"), roams=True, minimum={}),
             },
-            settings=SETTINGS,
             front="both",
-            runs=40,
         ),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}),
-        crashed_max="all",
-        forsaken=True,
-    ),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", forsaken=True),
     sizes=(3, 4, 5),
     experiment=Experiment(
         first=Invocation("add", "p1", ("Laptop", 999, 2)),
@@ -91,9 +84,8 @@ def is_write(operation: Operation, _evidence: Evidence) -> bool:
     return operation.action not in READS
 
 
-def trials(judge: Judge) -> Trials:
-    """Most claims share the runs with synchronous replication."""
-    return Trials(system="catalog", workload="shopping", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="catalog", workload="shopping", faults="storm")
+"""Most claims share the runs with synchronous replication."""
 
 
 SLOW: Final = {
@@ -107,13 +99,13 @@ SLOW: Final = {
 
 def calm(judge: Judge) -> Trials:
     """What readers get while nothing happens to anybody."""
-    return Trials(system="catalog", workload="browsing", faults="calm", judge=judge, settings=SLOW)
+    return trials(judge, workload="browsing", faults="calm", settings=SLOW)
 
 
 def crashes(judge: Judge) -> Trials:
     """What becomes of reads and writes when the primary answers alone, and is missed for a while when it is down."""
     settings = {**SLOW, "synchronous": False, "max_staleness_ns": None}
-    return Trials(system="catalog", workload="browsing", faults="crash", judge=judge, settings=settings)
+    return trials(judge, workload="browsing", faults="crash", settings=settings)
 
 
 MISSING_REFUSED: Final = RefusesUnknown(

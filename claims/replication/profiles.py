@@ -29,6 +29,7 @@ from ...impl.replication.profiles.reference import ProfileNode
 from ...impl.replication.profiles.resolvers import RESOLVERS
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
+from ..parameters import USUAL_FAULTS
 from .checkers.primary import TakenWhereAsked
 from .risks import unseen_writes
 
@@ -80,33 +81,14 @@ class Edits:
 
 WORKLOADS: Final = {"edits": Edits(), "one-field": Edits(users=("ann",), fields=("city",), rounds_max=20)}
 
+_variant: Final = partial(Variant, workloads=WORKLOADS, settings=SETTINGS, ranges=RANGES, runs=40)
 SYSTEM: Final = System(
     name="profiles",
     variants={
-        "reference": Variant(
-            nodes=ProfileNode,
-            client=ProfileClient,
-            workloads=WORKLOADS,
-            mutants=MUTANTS,
-            settings=SETTINGS,
-            ranges=RANGES,
-            runs=40,
-        ),
-        "as-written": Variant(
-            nodes=UserDatabase,
-            client=UserProfileSystem,
-            workloads=WORKLOADS,
-            settings=SETTINGS,
-            ranges=RANGES,
-            front="both",
-            runs=40,
-        ),
+        "reference": _variant(nodes=ProfileNode, client=ProfileClient, mutants=MUTANTS),
+        "as-written": _variant(nodes=UserDatabase, client=UserProfileSystem, front="both"),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash", "clock-offset"}),
-        crashed_max="all",
-        torn=True,
-    ),
+    budget=Budget(faults=USUAL_FAULTS | {"clock-offset"}, crashed_max="all", torn=True),
     sizes=(2, 3, 4, 5),
     experiment=Experiment(write=Invocation("put", "ann.city", 1), read=Invocation("get", "ann.city"), model=KeyValue()),
 )
@@ -170,16 +152,14 @@ class Resolving:
         return Undecided(f"the resolver is not {self.resolver}", is_vacuous=True)
 
 
-def trials(judge: Judge) -> Trials:
-    """Claims about profiles share their runs."""
-    return Trials(system="profiles", workload="edits", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="profiles", workload="edits", faults="storm")
+"""Claims about profiles share their runs."""
 
 
-SKEWED: Final = Trials(
-    system="profiles",
+SKEWED: Final = trials(
+    on_history(NewestWins()),
     workload="one-field",
     faults="partition,clock-offset",
-    judge=on_history(NewestWins()),
     blames=frozenset({"clock-offset"}),
     settings={"resolver": "field-merge"},
 )
@@ -204,7 +184,7 @@ CLAIMS: Final = (
         id="profiles.write_scaling",
         statement="Twice as many primaries take twice as many writes.",
         source="guide, Key Takeaways: 'Master-Master: Write scaling'",
-        by=Trials(system="profiles", workload="edits", faults="calm", judge=BalancedUpdates()),
+        by=trials(BalancedUpdates(), faults="calm"),
         variants=("as-stated",),
         required=False,
     ),

@@ -10,10 +10,10 @@ from typing import Any, Final
 
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.load_balance import BalancedRequests
-from ...checkers.verdict import Judge, Verdict, all_of, on_history, on_trace
+from ...checkers.verdict import Verdict, all_of, on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
-from ...harness.workloads import drawn, operation, spread
+from ...harness.workloads import drawn, spread
 from ...histories.evidence import Evidence
 from ...impl.node import MS, SECOND, Dice, Invocation
 from ...impl.sharding.cache.as_written import CacheShard, DistributedCache, hash_func
@@ -22,7 +22,7 @@ from ...impl.sharding.cache.mutants import MUTANTS
 from ...impl.sharding.cache.reference import CacheNode
 from ...specs.objects import LossyMap
 from ..claim import Claim, Examination, Trials
-from ..parameters import setting
+from ..parameters import USUAL_FAULTS, setting
 from .checkers.caches import EvictsForNewcomers, EvictsLeastRecentlyUsed, Expires, Hits, WithinCapacity
 from .checkers.placement import Place, remaps_few_keys, spreads_evenly
 
@@ -55,13 +55,10 @@ class Lookups:
             asked += zip(later, ("set", "get", "get", "get"), [self.keys[client % 2]] * 4, strict=True)
             for at_ns, action, key in asked:
                 if action == "resize":
-                    size = 1 + dice.below(len(stage.nodes))
-                    planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=size))
+                    planned.append(PlannedOperation(client, at_ns, action, argument=1 + dice.below(len(stage.nodes))))
                 else:
-                    each = operation(client, at_ns, "put" if action == "set" else action, key, values)
-                    planned.append(
-                        PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=each.argument)
-                    )
+                    value = next(values) if action == "set" else None
+                    planned.append(PlannedOperation(client, at_ns, action, key, value))
         return planned
 
 
@@ -78,29 +75,21 @@ RANGES: Final = {
     "ttl_ns": lambda dice: dice.choice((5 * SECOND, SECOND, 200 * MS)),
 }
 
+_variant: Final = partial(Variant, settings=SETTINGS, ranges=RANGES, runs=40)
 SYSTEM: Final = System(
     name="cache",
     variants={
-        "reference": Variant(
+        "reference": _variant(
             nodes=CacheNode,
             client=CacheClient,
             workloads={"lookups": Lookups(), "one-hot-key": Lookups(actions=(), keys="aaaaaaabc")},
             mutants=MUTANTS,
-            settings=SETTINGS,
-            ranges=RANGES,
-            runs=40,
         ),
-        "as-written": Variant(
-            nodes=CacheShard,
-            client=DistributedCache,
-            workloads={"lookups": Lookups(actions=("delete",))},
-            settings=SETTINGS,
-            ranges=RANGES,
-            front="both",
-            runs=40,
+        "as-written": _variant(
+            nodes=CacheShard, client=DistributedCache, workloads={"lookups": Lookups(actions=("delete",))}, front="both"
         ),
     },
-    budget=Budget(faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}), crashed_max="all"),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all"),
     sizes=(1, 2, 3, 4, 5),
     experiment=Experiment(write=Invocation("set", "a", 1), read=Invocation("get", "a"), model=LossyMap()),
 )
@@ -127,7 +116,7 @@ def remembers(evidence: Evidence) -> Verdict:
 def values_alone(evidence: Evidence) -> Verdict:
     """Whether what clients saw of the keys is what one map would show that may forget."""
     history = evidence.history.filter(lambda event: event.action != "resize")
-    return on_history(Linearizable(LossyMap()))(Evidence(history, evidence.trace))
+    return Linearizable(LossyMap()).check(history)
 
 
 def disturbances(evidence: Evidence) -> int:
@@ -170,9 +159,8 @@ def cheap(place: Place) -> Verdict:
     return remaps_few_keys(place, keys()["sequential"][:20_000])
 
 
-def trials(judge: Judge) -> Trials:
-    """Claims about the cache share their runs."""
-    return Trials(system="cache", workload="lookups", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="cache", workload="lookups", faults="storm")
+"""Claims about the cache share their runs."""
 
 
 GUIDE: Final = "guide, 4, Hash-Based Sharding"
@@ -191,11 +179,10 @@ CLAIMS: Final = (
         id="cache.no_hot_spots",
         statement="All shards get similar load.",
         source=f"{GUIDE}: 'No hot spots: All shards get similar load'",
-        by=Trials(
-            system="cache",
+        by=trials(
+            BalancedRequests(actions=frozenset({"get", "set"})),
             workload="one-hot-key",
             faults="calm",
-            judge=BalancedRequests(actions=frozenset({"get", "set"})),
             settings={"shards": 5},
         ),
         variants=("as-stated",),

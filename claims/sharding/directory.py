@@ -20,6 +20,7 @@ from ...impl.sharding.directory.mutants import MUTANTS
 from ...impl.sharding.directory.reference import DirectoryNode
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
+from ..parameters import LOG_SETTINGS, USUAL_FAULTS
 from .risks import arrivals, isolated, requests_beside_a_crash
 
 
@@ -55,19 +56,13 @@ SYSTEM: Final = System(
             settings={
                 "copies": None,
                 "span_size": 1,
-                "election_min_ns": 50 * MS,
-                "election_max_ns": 100 * MS,
+                **LOG_SETTINGS,
                 "heartbeat_ns": 25 * MS,
-                "retry_ns": 100 * MS,
-                "sessions_max": 1000,
-                "snapshot_every": 20,
                 "client_timeout_ns": 1500 * MS,
             },
         ),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}), crashed_max="all", torn=True
-    ),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True),
     sizes=(3, 4, 5),
     experiment=Experiment(write=Invocation("put", 1, 1), read=Invocation("get", 1), model=KeyValue()),
 )
@@ -102,6 +97,7 @@ def survives(evidence: Evidence) -> Verdict:
 
 GUIDE: Final = "guide, Key Takeaways: 'Directory-based: Flexible, but single point of failure'"
 
+trials: Final = partial(Trials, system="directory", workload="travellers", faults="crash")
 _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))
 
 CLAIMS: Final = (
@@ -110,20 +106,13 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Because the one node with the directory is down, requests fail whose shard is up.",
         source=GUIDE,
-        by=Trials(
-            system="directory",
-            workload="travellers",
-            faults="crash",
-            judge=dispensable,
-            blames=frozenset({"crash"}),
-            settings={"copies": 1, "client_timeout_ns": 300 * MS},
-        ),
+        by=trials(dispensable, blames=frozenset({"crash"}), settings={"copies": 1, "client_timeout_ns": 300 * MS}),
     ),
     _claim(
         id="directory.survives_minority",
         statement="With the directory on a log, requests to shards that are up go on while a minority is down.",
         source=f"{GUIDE}; the guide does not say it",
-        by=Trials(system="directory", workload="travellers", faults="crash", judge=survives),
+        by=trials(survives),
         antecedent=requests_beside_a_crash,
         killers=("single-copy",),
     ),
@@ -131,7 +120,7 @@ CLAIMS: Final = (
         id="directory.move_loses_nothing",
         statement="What clients get and put is linearizable while keys move between shards.",
         source=f"{GUIDE}; the guide does not say it",
-        by=Trials(system="directory", workload="travellers", faults="storm", judge=registers),
+        by=trials(registers, faults="storm"),
         antecedent=arrivals,
         killers=("moves-without-fence", "forgets-too-early"),
     ),

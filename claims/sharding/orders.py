@@ -10,7 +10,7 @@ from typing import Any, Final
 from ...checkers.convergence.appearance import DuplicateFree
 from ...checkers.invariants import GrowOnly, RangeQueries, Set
 from ...checkers.runs.load_balance import BalancedRequests
-from ...checkers.verdict import Anomaly, Judge, Refuted, Upheld, Verdict, all_of, on_history
+from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict, all_of, on_history
 from ...harness.plan import Phases, Plan, PlannedOperation
 from ...harness.simulator.run import run_plan
 from ...harness.swarm import DELAY_MAX_NS
@@ -24,7 +24,7 @@ from ...impl.sharding.orders.mutants import MUTANTS
 from ...impl.sharding.orders.reference import OrderNode
 from ...specs.objects import GrowOnlyMap
 from ..claim import Claim, Examination, Trials
-from ..parameters import client_timeout_ns
+from ..parameters import USUAL_FAULTS, client_timeout_ns
 from .checkers.placement import AnsweredDuringMigration, LocalScans
 from .risks import arrivals, crashes_after_creation, isolated, requests_beside_a_crash
 
@@ -100,29 +100,21 @@ SETTINGS: Final = {
 }
 """Clients wait for longer than any question and its answer can take, so that silence says something."""
 
+_variant: Final = partial(Variant, runs=40, settings=SETTINGS)
 SYSTEM: Final = System(
     name="orders",
     variants={
-        "reference": Variant(
-            runs=40,
+        "reference": _variant(
             nodes=OrderNode,
             client=OrderClient,
             workloads={"customers": Customers(actions=("get", "range", "move"))},
             mutants=MUTANTS,
-            settings=SETTINGS,
         ),
-        "as-written": Variant(
-            runs=40,
-            nodes=OrderShard,
-            client=OrderShardingSystem,
-            workloads={"customers": Customers()},
-            settings=SETTINGS,
-            front="both",
+        "as-written": _variant(
+            nodes=OrderShard, client=OrderShardingSystem, workloads={"customers": Customers()}, front="both"
         ),
     },
-    budget=Budget(
-        faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}), crashed_max="all", torn=True
-    ),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True),
     sizes=(2, 3, 4, 5),
     experiment=Experiment(write=Invocation("create", 1, ("o1", 7)), read=Invocation("list", 1), model=GrowOnlyMap()),
 )
@@ -154,9 +146,8 @@ def total_map(variant: str, mutants: Sequence[str] = ()) -> Verdict:
     return Upheld(**about)
 
 
-def trials(judge: Judge, faults: str = "storm") -> Trials:
-    """Claims about who is answered in time need runs in which nothing happens to messages."""
-    return Trials(system="orders", workload="customers", faults=faults, judge=judge)
+trials: Final = partial(Trials, system="orders", workload="customers", faults="storm")
+"""Claims about who is answered in time need runs in which nothing happens to messages."""
 
 
 CREATED: Final[Mapping[str, Any]] = {"adds": ("create",), "read": "list"}
@@ -169,7 +160,7 @@ CLAIMS: Final = (
         id="sharding.fault_isolation",
         statement="While a shard is down, operations on the others complete before their clients give up.",
         source="guide, 4, Why Sharding: 'Failure of one shard doesn't affect others'",
-        by=trials(isolated, "crash"),
+        by=trials(isolated, faults="crash"),
         antecedent=requests_beside_a_crash,
         killers=("asks-every-shard", "off-by-one"),
     ),
@@ -200,7 +191,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="One shard gets most of the requests, where one of its users is popular.",
         source=f"{GUIDE}: 'Some ranges might be more popular'",
-        by=trials(BalancedRequests(actions=GrowOnlyMap.actions), "calm"),
+        by=trials(BalancedRequests(actions=GrowOnlyMap.actions), faults="calm"),
     ),
     _claim(
         id="orders.rebalance_loses_nothing",
@@ -215,7 +206,7 @@ CLAIMS: Final = (
         id="orders.rebalance_blocks_little",
         statement="While a range moves, each operation on it is answered or refused before its client gives up.",
         source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
-        by=trials(AnsweredDuringMigration(bound=client_timeout_ns), "crash"),
+        by=trials(AnsweredDuringMigration(bound=client_timeout_ns), faults="crash"),
         variants=("reference",),
         killers=("blocks-while-moving",),
     ),
@@ -223,7 +214,7 @@ CLAIMS: Final = (
         id="orders.durable",
         statement="An acknowledged order survives crash and restart.",
         source=f"{GUIDE}, `writeToDatabase`",
-        by=trials(on_history(Set(**CREATED)), "crash"),
+        by=trials(on_history(Set(**CREATED)), faults="crash"),
         antecedent=crashes_after_creation,
         killers=("no-sync",),
     ),

@@ -8,7 +8,7 @@ from typing import Final
 
 from ...checkers.linearizability import Linearizable
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Judge, Verdict, on_history, on_trace
+from ...checkers.verdict import Verdict, on_history, on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Stage, System, Variant
@@ -21,7 +21,7 @@ from ...impl.sharding.transactions.reference import TransactionNode
 from ...specs.maps.two_phase import MAP as TWO_PHASE
 from ...specs.objects import MultiRegister
 from ..claim import Claim, Trials
-from ..parameters import setting
+from ..parameters import USUAL_FAULTS, setting
 from .checkers.blocking import DecidesInTheEnd, DecidesWithoutCoordinator
 from .checkers.commitment import CommitsIfAllAgree, CommitsUnanimously, DecidesAlike, DecidesForGood
 from .risks import crashes_amid_votes, refusals
@@ -59,7 +59,7 @@ SYSTEM: Final = System(
             runs=40,
         ),
     },
-    budget=Budget(faults=frozenset({"loss", "duplication", "delay", "partition", "crash"}), crashed_max="all"),
+    budget=Budget(faults=USUAL_FAULTS, crashed_max="all"),
     sizes=(2, 3, 4, 5),
 )
 
@@ -87,9 +87,8 @@ def decision_ns(evidence: Evidence) -> int:
     return setting(evidence, "vote_ns") + retry_ns(evidence) + inquiry_ns(evidence)
 
 
-def trials(judge: Judge) -> Trials:
-    """All claims but that about blocking share their runs."""
-    return Trials(system="transactions", workload="transactions", faults="storm", judge=judge)
+trials: Final = partial(Trials, system="transactions", workload="transactions", faults="storm")
+"""All claims but that about blocking share their runs."""
 
 
 GUIDE: Final = "guide, 4, Sharding: 'maintaining ACID across shards'"
@@ -157,12 +156,6 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Because a coordinator has crashed, shards that have voted for a transaction wait, and keep its keys locked.",
         source=f"{BOOK} and 7.4; the guide does not say it",
-        by=Trials(
-            system="transactions",
-            workload="transactions",
-            faults="crash",
-            judge=DecidesWithoutCoordinator(bound=inquiry_ns),
-            blames=frozenset({"crash"}),
-        ),
+        by=trials(DecidesWithoutCoordinator(bound=inquiry_ns), faults="crash", blames=frozenset({"crash"})),
     ),
 )
