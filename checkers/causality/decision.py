@@ -13,7 +13,7 @@ from ...histories.history import History
 from ...histories.values import identity
 from ..reads_from.excuses import excuse
 from ..reads_from.reading import findings, minimal_anomaly, not_applicable, proven
-from ..reads_from.traced import NotApplicable, Numbers, OddKind, Outside, ReadsFrom
+from ..reads_from.traced import NO_CLOCK, NotApplicable, Numbers, OddKind, Outside, ReadsFrom
 from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .oddities import odd
@@ -37,10 +37,6 @@ _METHODS: Final[dict[Demand, str]] = {
     "arbitration": "vector clocks, and one order of the writes that all reads allow",
     "real-time": "vector clocks, and one order of all operations that reads and real time allow",
 }
-_NO_CLOCK: Final = (
-    "the times come from several clocks of unknown error, so nobody knows what came first. "
-    "Say in the header how far the clocks may be apart (clock_error_ns)"
-)
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
@@ -83,7 +79,7 @@ class _Decision:
         if self.traced.oddities:
             return Undecided("a read is explained by no write that stood, so that not all causes are known", **about)
         if demand == "real-time" and not self.traced.history.header.tells_real_time:
-            return Undecided(f"not applicable: {_NO_CLOCK}", **about)
+            return Undecided(f"not applicable: {NO_CLOCK}", **about)
         about["evidence"] = {**about["evidence"], **self._counts(demand)}
         upheld = Upheld(**about, witness=CausalWitness(self._order(demand), demand, self.outside))
         return proven(self.traced, upheld)
@@ -101,7 +97,7 @@ class _Decision:
 
     def _too_large(self, demand: Demand) -> str | None:
         """Why the clocks are not even begun with."""
-        if demand == "causes" or self.patterns.causes.is_cyclic:
+        if demand == "causes" or self.patterns.past.causes.is_cyclic:
             return None
         return too_large(len(self.traced), self.patterns.past.chains)
 
@@ -115,7 +111,7 @@ class _Decision:
         """All transactions as the demand wants them."""
         match demand:
             case "causes" | "past":
-                return self.patterns.causes.order
+                return self.patterns.past.causes.order
             case "arbitration":
                 return self.patterns.arbitration.order
             case "real-time":
@@ -162,10 +158,8 @@ def _pattern(patterns: Patterns, demand: Demand) -> tuple[Demand, Pattern] | Non
         return "causes", patterns.circular
     if demand == "causes":
         return None
-    if patterns.overwritten is not None:
-        return "past", patterns.overwritten
-    if patterns.torn is not None:
-        return "past", patterns.torn
+    if found := patterns.overwritten or patterns.torn:
+        return "past", found
     if demand == "past":
         return None
     if patterns.disagreement is not None:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Collection, Mapping
 from typing import Any, Final, TypeAlias
 
 import numpy as np
 
 from ...histories.event import Operation
 from ...histories.values import identity, to_json
-from ..reads_from.reading import Parts
+from ..reads_from.reading import with_its_history
 from ..reads_from.traced import INITIAL, Oddity, OddKind, ReadsFrom
 from ..verdict import Anomaly
 
@@ -35,10 +35,29 @@ def odd(traced: ReadsFrom, *, but: Collection[OddKind] = ()) -> Anomaly | None:
     if not candidates:
         return None
     oddity = min(candidates, key=lambda each: (int(traced.numbers[each.reader]), tuple(KINDS).index(each.kind)))
-    operations, story = _TOLD[oddity.kind](traced, oddity)
-    parts = Parts(traced)
-    part = parts.history(parts.closed([each.invocation for each in operations]))
-    return Anomaly(kind=KINDS[oddity.kind], story=story, operations=operations, history=part)
+    operations, story = _told(traced, oddity)
+    return with_its_history(traced, Anomaly(KINDS[oddity.kind], story, operations))
+
+
+def _told(traced: ReadsFrom, oddity: Oddity) -> _Told:
+    reader, writer, what = traced.operation(oddity.reader), oddity.writer, _what(oddity)
+    if oddity.kind == "thin-air":
+        return _thin_air(traced, oddity)
+    assert writer is not None, f"an oddity of kind {oddity.kind} has a writer"
+    match oddity.kind:
+        case "aborted":
+            failed = f"{writer} failed, so that it certainly took no effect"
+            return (writer, reader), (failed, f"{reader} read {what}, which only it would have written")
+        case "intermediate":
+            overwrote = f"{writer} wrote {what}, and overwrote it itself"
+            return (writer, reader), (overwrote, f"{reader} read it all the same")
+        case "future":
+            why = "Only it writes that value there, and it does so later"
+        case "internal" if _wrote_before(reader, oddity):
+            why = "It had written another value there before, and a transaction reads its own writes"
+        case "internal":
+            why = "It had read another value there before, and nobody else's write comes between the steps of a transaction"
+    return (reader,), (f"{reader} read {what}", why)
 
 
 def _thin_air(traced: ReadsFrom, oddity: Oddity) -> _Told:
@@ -62,32 +81,6 @@ def _first_of_initial(traced: ReadsFrom, oddity: Oddity) -> int:
     return int(traced.reads[is_such, 0].min())
 
 
-def _aborted(traced: ReadsFrom, oddity: Oddity) -> _Told:
-    reader, writer = traced.operation(oddity.reader), _writer(oddity)
-    return (writer, reader), (
-        f"{writer} failed, so that it certainly took no effect",
-        f"{reader} read {_what(oddity)}, which only it would have written",
-    )
-
-
-def _intermediate(traced: ReadsFrom, oddity: Oddity) -> _Told:
-    reader, writer = traced.operation(oddity.reader), _writer(oddity)
-    return (writer, reader), (
-        f"{writer} wrote {_what(oddity)}, and overwrote it itself",
-        f"{reader} read it all the same",
-    )
-
-
-def _internal(traced: ReadsFrom, oddity: Oddity) -> _Told:
-    reader = traced.operation(oddity.reader)
-    return (reader,), (
-        f"{reader} read {_what(oddity)}",
-        "It had written another value there before, and a transaction reads its own writes"
-        if _wrote_before(reader, oddity)
-        else "It had read another value there before, and nobody else's write comes between the steps of a transaction",
-    )
-
-
 def _wrote_before(reader: Operation, oddity: Oddity) -> bool:
     """Whether a transaction had written another value of the key when it read that one."""
     steps: Any = reader.result
@@ -101,29 +94,6 @@ def _wrote_before(reader: Operation, oddity: Oddity) -> bool:
     return False
 
 
-def _future(traced: ReadsFrom, oddity: Oddity) -> _Told:
-    reader = traced.operation(oddity.reader)
-    return (reader,), (
-        f"{reader} read {_what(oddity)}",
-        "Only it writes that value there, and it does so later",
-    )
-
-
-_TOLD: Final[Mapping[OddKind, Callable[[ReadsFrom, Oddity], _Told]]] = {
-    "thin-air": _thin_air,
-    "aborted": _aborted,
-    "intermediate": _intermediate,
-    "internal": _internal,
-    "future": _future,
-}
-
-
 def _what(oddity: Oddity) -> str:
     value = to_json(oddity.value)
     return value if oddity.key is None else f"{value} of key {to_json(oddity.key)}"
-
-
-def _writer(oddity: Oddity) -> Operation:
-    if oddity.writer is None:
-        raise ValueError(f"an oddity of kind {oddity.kind} has a writer")
-    return oddity.writer

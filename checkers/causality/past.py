@@ -11,8 +11,10 @@ import numpy as np
 import numpy.typing as npt
 
 from ...histories.columns import sorted_by
+from ..reads_from.reading import Hop
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom, beginnings, positions
-from .order import Clocks, Conflicts, Precedence, conflicts, precedes
+from .order import Clocks, Conflicts, Precedence, conflicts, joined, precedes
+from .paths import Predecessors
 
 Why: TypeAlias = Literal["so", "wr", "conflict", "rb"]
 """The reason of an edge: session order, read-from, a read that passed over a write, real time."""
@@ -34,11 +36,48 @@ def _edges(before: Numbers, after: Numbers, why: Why) -> Edges:
 
 
 class Relation(Precedence):
-    """Edges for several reasons together."""
+    """Edges for several reasons together, and their paths and cycles."""
 
     def __init__(self, rows: int, *parts: Edges) -> None:
         super().__init__(rows, [(part.before, part.after) for part in parts])
         self.parts = parts
+
+    @cached_property
+    def graph(self) -> Predecessors:
+        """For paths and cycles."""
+        return Predecessors(self.rows, *joined(self.edges))
+
+    def cycle(self) -> tuple[Hop, ...]:
+        """A short cycle; it begins where a step of another kind does."""
+        steps = [self._step(edge) for edge in self.graph.cycle(self.order)]
+        kinds = [step.why for step in steps]
+        turn = next((at for at in range(len(steps)) if kinds[at] != kinds[at - 1]), 0)
+        return _merged([*steps[turn:], *steps[:turn]])
+
+    def path(self, begin: int, end: int) -> tuple[Hop, ...]:
+        """A short path from one row to another; none where they are one."""
+        if begin == end:
+            return ()
+        return _merged([self._step(edge) for edge in self.graph.path(begin, end) or ()])
+
+    def _step(self, edge: int) -> Hop:
+        at = edge
+        for part in self.parts:
+            if at < len(part.before):
+                return Hop(int(part.before[at]), int(part.after[at]), part.why, int(part.cause[at]))
+            at -= len(part.before)
+        raise IndexError(edge)
+
+
+def _merged(steps: list[Hop]) -> tuple[Hop, ...]:
+    """With runs of one session or of real time as one step each: both are transitive."""
+    merged: list[Hop] = []
+    for step in steps:
+        if merged and step.why in {"so", "rb"} and merged[-1].why == step.why:
+            merged[-1] = Hop(merged[-1].before, step.after, step.why)
+        else:
+            merged.append(step)
+    return tuple(merged)
 
 
 class CausalOrder:
@@ -77,6 +116,10 @@ class CausalOrder:
     def causes(self) -> Relation:
         """Both together: the causal order."""
         return Relation(self.rows, self.session_edges, self.read_edges)
+
+    def with_edges(self, more: Edges) -> Relation:
+        """The causes, and these edges."""
+        return Relation(self.rows, *self.causes.parts, more)
 
     # --- chains and past
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
+from math import inf
 from typing import Final
 
 from ..reads_from.traced import Numbers
@@ -22,15 +23,20 @@ class Predecessors:
         self._starts, self._edges = starts.tolist(), edges.tolist()
         self._rows = rows
 
-    def path(self, begin: int, end: int, *, shorter_than: int | None = None) -> list[int] | None:
-        """The edges of a shortest path, at least one; None where there is none, or none that is short enough."""
+    def path(self, begin: int, end: int, *, shorter_than: float = inf, below: float = inf) -> list[int] | None:
+        """The edges of a shortest path, at least one; None where there is none, or none that is short enough.
+
+        It takes only edges whose numbers are `below` that.
+        """
         via: dict[int, int] = {}
         todo = deque([(end, 0)])
         while todo:
             row, length = todo.popleft()
-            if shorter_than is not None and length + 1 >= shorter_than:
+            if length + 1 >= shorter_than:
                 break
-            for edge in self._edges[self._starts[row] : self._starts[row + 1]]:
+            for edge in self._incoming(row):
+                if edge >= below:
+                    continue
                 earlier = self.before[edge]
                 if earlier == begin:
                     via[earlier] = edge
@@ -68,7 +74,3 @@ class Predecessors:
     def _incoming(self, row: int) -> Sequence[int]:
         edges: list[int] = self._edges[self._starts[row] : self._starts[row + 1]]
         return edges
-
-    def rows(self, path: Sequence[int]) -> list[int]:
-        """The rows on a path, its ends included."""
-        return [self.before[path[0]], *(self.after[edge] for edge in path)] if path else []

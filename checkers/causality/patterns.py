@@ -12,26 +12,10 @@ from typing import Final
 
 import numpy as np
 
+from ..reads_from.reading import Hop
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
-from .order import Precedence, joined
-from .past import CausalOrder, Edges, Relation, Why, real_time_edges
-from .paths import Predecessors
-
-
-@dataclass(frozen=True)
-class Edge:
-    """One transaction before another, and why; runs of steps of one session, or of real time, are one step.
-
-    Attributes:
-        cause: the read that is the reason, as a row of `ReadsFrom.reads`; -1 where none is.
-        support: of a conflict, how the write that was passed over came into the past of the reader.
-    """
-
-    before: int
-    after: int
-    why: Why
-    cause: int = -1
-    support: tuple[Edge, ...] = ()
+from .order import Precedence
+from .past import CausalOrder, Edges, Relation, real_time_edges
 
 
 @dataclass(frozen=True)
@@ -46,69 +30,14 @@ class Pattern:
     """
 
     kind: str
-    cycle: tuple[Edge, ...]
+    cycle: tuple[Hop, ...]
     read: int = -1
-    seen: tuple[Edge, ...] = ()
+    seen: tuple[Hop, ...] = ()
 
     @property
-    def steps(self) -> tuple[Edge, ...]:
+    def steps(self) -> tuple[Hop, ...]:
         """All steps, in the order in which a story tells them."""
         return (*(each for step in self.cycle for each in (*step.support, step)), *self.seen)
-
-
-class Web:
-    """Paths and cycles of a relation."""
-
-    def __init__(self, relation: Relation) -> None:
-        self.relation = relation
-
-    @property
-    def order(self) -> Numbers:
-        """All rows along the edges, without those behind a cycle."""
-        return self.relation.order
-
-    @property
-    def is_cyclic(self) -> bool:
-        """Whether there is a cycle."""
-        return self.relation.is_cyclic
-
-    @cached_property
-    def graph(self) -> Predecessors:
-        """For paths and cycles."""
-        before, after = joined(self.relation.edges)
-        return Predecessors(self.relation.rows, before, after)
-
-    def cycle(self) -> tuple[Edge, ...]:
-        """A short cycle; it begins where a step of another kind does."""
-        steps = [self._step(edge) for edge in self.graph.cycle(self.order)]
-        kinds = [step.why for step in steps]
-        turn = next((at for at in range(len(steps)) if kinds[at] != kinds[at - 1]), 0)
-        return _merged([*steps[turn:], *steps[:turn]])
-
-    def path(self, begin: int, end: int) -> tuple[Edge, ...]:
-        """A short path from one row to another; none where they are one."""
-        if begin == end:
-            return ()
-        return _merged([self._step(edge) for edge in self.graph.path(begin, end) or ()])
-
-    def _step(self, edge: int) -> Edge:
-        at = edge
-        for part in self.relation.parts:
-            if at < len(part.before):
-                return Edge(int(part.before[at]), int(part.after[at]), part.why, int(part.cause[at]))
-            at -= len(part.before)
-        raise IndexError(edge)
-
-
-def _merged(steps: list[Edge]) -> tuple[Edge, ...]:
-    """With runs of one session or of real time as one step each: both are transitive."""
-    merged: list[Edge] = []
-    for step in steps:
-        if merged and step.why in {"so", "rb"} and merged[-1].why == step.why:
-            merged[-1] = Edge(merged[-1].before, step.after, step.why)
-        else:
-            merged.append(step)
-    return tuple(merged)
 
 
 class Patterns:
@@ -119,27 +48,20 @@ class Patterns:
         self.past: Final = CausalOrder(traced)
 
     @cached_property
-    def causes(self) -> Web:
-        """Session order and reads-from."""
-        return Web(self.past.causes)
-
-    @cached_property
-    def arbitration(self) -> Web:
+    def arbitration(self) -> Relation:
         """With what reads say about the order of writes."""
-        past = self.past
-        return Web(Relation(len(self.traced), past.session_edges, past.read_edges, past.conflict_edges))
+        return self.past.with_edges(self.past.conflict_edges)
 
     @cached_property
-    def in_real_time(self) -> Web:
+    def in_real_time(self) -> Relation:
         """With real time, too."""
         rows, edges = real_time_edges(self.traced)
-        past = self.past
-        return Web(Relation(rows, past.session_edges, past.read_edges, past.conflict_edges, *edges))
+        return Relation(rows, *self.arbitration.parts, *edges)
 
     @cached_property
     def circular(self) -> Pattern | None:
         """Something is its own cause."""
-        return Pattern("cyclic-causality", self.causes.cycle()) if self.causes.is_cyclic else None
+        return Pattern("cyclic-causality", self.past.causes.cycle()) if self.past.causes.is_cyclic else None
 
     @cached_property
     def overwritten(self) -> Pattern | None:
@@ -152,10 +74,10 @@ class Patterns:
         at = found[int(np.argmin(readers))]
         read, over = int(past.conflicts.read[at]), int(past.conflicts.overwriter[at])
         reader, source = int(reads[read, 0]), int(reads[read, 2])
-        seen = self.causes.path(over, reader)
+        seen = self.past.causes.path(over, reader)
         if source == INITIAL:
             return Pattern("overwritten-initial-read", (), read, seen)
-        return Pattern("overwritten-read", self.causes.path(source, over), read, seen)
+        return Pattern("overwritten-read", self.past.causes.path(source, over), read, seen)
 
     @cached_property
     def torn(self) -> Pattern | None:
@@ -172,9 +94,7 @@ class Patterns:
             before, after = edges.before[mine], edges.after[mine]
             if self._contradict(before, after):
                 own = Edges(before, after, edges.why, edges.cause[mine])
-                past = self.past
-                web = Web(Relation(len(self.traced), past.session_edges, past.read_edges, own))
-                return self._cyclic("cyclic-past", web)
+                return self._cyclic("cyclic-past", self.past.with_edges(own))
         return None
 
     def _contradict(self, before: Numbers, after: Numbers) -> bool:
@@ -193,13 +113,13 @@ class Patterns:
         """No one order that keeps real time suits all reads."""
         return self._cyclic("cyclic-time", self.in_real_time)
 
-    def _cyclic(self, kind: str, web: Web) -> Pattern | None:
-        if not web.is_cyclic:
+    def _cyclic(self, kind: str, relation: Relation) -> Pattern | None:
+        if not relation.is_cyclic:
             return None
-        return Pattern(kind, tuple(self._supported(step) for step in web.cycle()))
+        return Pattern(kind, tuple(self._supported(step) for step in relation.cycle()))
 
-    def _supported(self, step: Edge) -> Edge:
+    def _supported(self, step: Hop) -> Hop:
         if step.why != "conflict":
             return step
-        reader = int(self.traced.reads[step.cause, 0])
-        return Edge(step.before, step.after, step.why, step.cause, self.causes.path(step.before, reader))
+        reader = int(self.traced.reads[step.read, 0])
+        return step._replace(support=self.past.causes.path(step.before, reader))

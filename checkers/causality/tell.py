@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...histories.trace import Note
 from ...histories.values import Value, to_json
+from ..graphs import Edge, anomaly_graph
 from ..runs.notes import milliseconds
 
 if TYPE_CHECKING:
@@ -54,12 +55,8 @@ def tell_path(path: Sequence[Note]) -> list[str]:
 
 def graph_of(path: Sequence[Note], *others: tuple[Note, Note, str]) -> nx.MultiDiGraph[Any]:
     """The path, and further edges with their reasons. Vertices are notes, told; every edge has a `reason`."""
-    import networkx as nx  # noqa: PLC0415  # heavy, and only a refutation needs it
-
-    graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
-    for before, after in pairwise(path):
-        reason = f"earlier at {after.node}" if before.node == after.node else "its message"
-        graph.add_edge(tell(before), tell(after), reason=reason)
-    for before, after, reason in others:
-        graph.add_edge(tell(before), tell(after), reason=reason)
-    return graph
+    along = [
+        (before, after, f"earlier at {after.node}" if before.node == after.node else "its message")
+        for before, after in pairwise(path)
+    ]
+    return anomaly_graph(Edge(tell(before), tell(after), "", reason) for before, after, reason in (*along, *others))

@@ -9,14 +9,14 @@ from typing import Any, Final
 from ...histories.event import Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity
-from ..reads_from.traced import Outside
+from ..reads_from.traced import READS, WRITES, Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from .agreement import Convergent, Lossless, contested
 from .appearance import DuplicateFree, PhantomFree
 from .collection import Record
 from .columns import converged
 from .judging import OfCollections, counts
-from .registers import READS, WRITES, Registers
+from .registers import Registers
 from .times import times_of
 from .witness import Ending
 

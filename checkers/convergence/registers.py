@@ -10,18 +10,15 @@ from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
-from typing import Final
 
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..minimal import minimal_history
+from ..reads_from.traced import READS, WRITES
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
 from .quiescence import Quiescence
 from .witness import WitnessFails
-
-WRITES: Final = frozenset({"write", "put"})
-READS: Final = frozenset({"read", "get"})
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,6 @@ So where visibility was recorded, each read is judged by itself, without a searc
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -17,6 +16,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.trace import LIFECYCLE, Note, Trace
 from ...histories.values import Value, freeze, identity, to_json
+from ..graphs import topological
 from ..runs.notes import merged_updates, milliseconds
 
 NOTHING: Final[frozenset[Hashable]] = frozenset()
@@ -93,20 +93,12 @@ class Execution:
 
     def _circle(self) -> LocalOperation | None:
         """An operation that stands on a circle, or sees one; O(size of all `visible`)."""
-        waits = {each.id: len(each.visible) for each in self.operations}
-        seen_by: dict[Hashable, list[LocalOperation]] = {}
+        seen_by: dict[Hashable, list[Hashable]] = {name: [] for name in self.by_id}
         for each in self.operations:
             for seen in each.visible:
-                seen_by.setdefault(seen, []).append(each)
-        ready = deque(each for each in self.operations if not each.visible)
-        done = 0
-        while ready:
-            done += 1
-            for each in seen_by.get(ready.popleft().id, ()):
-                waits[each.id] -= 1
-                if not waits[each.id]:
-                    ready.append(each)
-        return None if done == len(self.operations) else next(each for each in self.operations if waits[each.id])
+                seen_by[seen].append(each.id)
+        _, cyclic = topological(seen_by)
+        return self.by_id[cyclic[0]] if cyclic else None
 
     @cached_property
     def by_id(self) -> Mapping[Hashable, LocalOperation]:

@@ -12,16 +12,14 @@ from collections import deque
 from collections.abc import Container, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from ...histories.values import Value, identity, to_json
+from ..graphs import Edge, anomaly_graph, topological
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
 from .execution import Execution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
 from .places import Before, GaveUp, Place, fewest, order_of
-
-if TYPE_CHECKING:
-    import networkx as nx
 
 Edges: TypeAlias = dict[Hashable, dict[Hashable, LocalOperation]]
 """From an element to those that stand right after it in a read, with the first such read."""
@@ -74,7 +72,7 @@ class StrongList(OfReads):
             places = list(self._places(execution, placed, shown=edges))
             before = [Before(one, other, read) for one, others in edges.items() for other, read in others.items()]
             try:
-                order = order_of([*before, *places]) if places else _order(edges)
+                order = order_of([*before, *places]) if places else tuple(topological(edges)[0])
             except GaveUp:
                 return Undecided(
                     "there are too many orders of the elements to try whether one suits all insertions",
@@ -198,34 +196,15 @@ def _edges(lists: Sequence[LocalOperation]) -> Edges:
     return edges
 
 
-def _order(edges: Edges) -> tuple[Hashable, ...]:
-    """All elements such that every edge goes forward; those on cycles, and behind them, are left out."""
-    incoming = dict.fromkeys(edges, 0)
-    for others in edges.values():
-        for other in others:
-            incoming[other] += 1
-    ready = deque(element for element, count in incoming.items() if not count)
-    order = []
-    while ready:
-        element = ready.popleft()
-        order.append(element)
-        for other in edges[element]:
-            incoming[other] -= 1
-            if not incoming[other]:
-                ready.append(other)
-    return tuple(order)
-
-
 def _shortest_cycle(edges: Edges) -> list[Hashable]:
     """A shortest cycle through the first element that stands on one; empty when there is none."""
-    free = set(_order(edges))
-    left = {one: [other for other in others if other not in free] for one, others in edges.items() if one not in free}
-    for start in left:
+    _, cyclic = topological(edges)
+    for start in cyclic:
         came: dict[Hashable, Hashable] = {}
         queue = deque([start])
         while queue and start not in came:
             element = queue.popleft()
-            for other in left[element]:
+            for other in edges[element]:
                 if other not in came:
                     came[other] = element
                     queue.append(other)
@@ -242,17 +221,13 @@ def _cyclic(edges: Edges) -> Anomaly | None:
     cycle = _shortest_cycle(edges)
     if not cycle:
         return None
-    import networkx as nx  # noqa: PLC0415  # heavy, and only a refutation needs it
-
-    graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
-    lines = []
+    steps = []
     for one, other in zip(cycle, [*cycle[1:], cycle[0]], strict=True):
         read = edges[one][other]
         first, second = (_value(element, read) for element in (one, other))
-        reason = f"{first} stands before {second} in {read}"
-        graph.add_edge(one, other, reason=reason, kind="before")
-        lines.append(reason[0].upper() + reason[1:])
-    return Anomaly(kind="cyclic-order", story=(*lines, "No order of the elements suits these reads"), graph=graph)
+        steps.append(Edge(one, other, "before", f"{first} stands before {second} in {read}"))
+    lines = [step.reason[0].upper() + step.reason[1:] for step in steps]
+    return Anomaly("cyclic-order", (*lines, "No order of the elements suits these reads"), graph=anomaly_graph(steps))
 
 
 def _contradiction(facts: Sequence[Before | Place], execution: Execution) -> Anomaly:

@@ -14,6 +14,7 @@ from typing import Any
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity
+from ..graphs import topological
 from ..verdict import Undecided, Upheld, Verdict
 
 
@@ -72,19 +73,5 @@ def fits_together(history: History, orders: Iterable[Sequence[int]]) -> bool:
     for order in orders:
         for one, other in pairwise(order):
             after.setdefault(one, []).append(other)
-    return _is_acyclic(after)
-
-
-def _is_acyclic(after: dict[int, list[int]]) -> bool:
-    waits = dict.fromkeys(chain(after, chain.from_iterable(after.values())), 0)
-    for each in chain.from_iterable(after.values()):
-        waits[each] += 1
-    free = [each for each, count in waits.items() if not count]
-    passed = 0
-    while free:
-        passed += 1
-        for each in after.get(free.pop(), ()):
-            waits[each] -= 1
-            if not waits[each]:
-                free.append(each)
-    return passed == len(waits)
+    _, cyclic = topological(after)
+    return not cyclic

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import fields, replace
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 
@@ -13,6 +13,7 @@ from ...histories.columns import ABSENT
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, to_json
+from ..graphs import Edge, anomaly_graph
 from ..verdict import Anomaly, Finding, Undecided, Upheld, Verdict, undecided_on
 from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, part_of
 
@@ -94,6 +95,12 @@ def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> A
     return replace(shown, history=parts.history(parts.closed(chosen)))
 
 
+def with_its_history(traced: ReadsFrom, anomaly: Anomaly) -> Anomaly:
+    """The anomaly with a history of its operations, and of all that they read from."""
+    parts = Parts(traced)
+    return replace(anomaly, history=parts.history(parts.closed([each.invocation for each in anomaly.operations])))
+
+
 class Parts:
     """Parts of a history in which every read has its write; operations go by the index of the event that began them."""
 
@@ -147,6 +154,29 @@ def operations_of(traced: ReadsFrom, transactions: Iterable[int]) -> tuple[Opera
     return tuple(traced.operation(each) for each in sorted({*transactions}) if traced.numbers[each] >= 0)
 
 
+class Hop(NamedTuple):
+    """One transaction before another; a run of steps in one session, or in real time, is one hop.
+
+    Attributes:
+        why: so, wr, rw, rb, conflict (a write before the one that a read returned), or a guarantee of sessions.
+        read: the read that is the reason, as a row of `ReadsFrom.reads`; -1 where none is.
+        support: of a conflict, how the write that was passed over came into the past of the reader.
+    """
+
+    before: int
+    after: int
+    why: str
+    read: int = -1
+    support: tuple[Hop, ...] = ()
+
+
+def rows_of(traced: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[int]:
+    """The transactions that these hops, their reads and one more read are about."""
+    reads = [each for each in (read, *(hop.read for hop in hops)) if each >= 0]
+    ends = {row for hop in hops for row in (hop.before, hop.after)}
+    return sorted(ends.union(*traced.reads[reads][:, (0, 2)].tolist()) - {INITIAL})
+
+
 class Naming:
     """Names of transactions, of keys and of sessions; operations go by the number of the event that began them."""
 
@@ -188,6 +218,11 @@ class Naming:
             *(f"#{each.invocation} is {each}" for each in operations_of(self.traced, rows)),
             *(f"{self.name(row)} was not completed; it did take effect, since its value was read" for row in pending),
         ]
+
+    def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
+        """These transactions, introduced, and what is said of them; each hop of its graph comes with its reason."""
+        graph = anomaly_graph(Edge(self.node(hop.before), self.node(hop.after), hop.why, why) for hop, why in hops)
+        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), graph=graph)
 
 
 def proven(traced: ReadsFrom, upheld: Upheld) -> Verdict:

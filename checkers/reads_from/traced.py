@@ -31,6 +31,12 @@ WRITES: Final = frozenset({"write", "put"})
 _OF_MAPS: Final = frozenset({"get", "put", "delete"})
 
 
+NO_CLOCK: Final = (
+    "the times come from several clocks of unknown error, so nobody knows what came first. "
+    "Say in the header how far the clocks may be apart (clock_error_ns)"
+)
+
+
 def absence_is_start(history: History) -> bool:
     """Whether a cell that holds null reads as it did at first: a key of a map that was deleted does, a register does not."""
     return not _OF_MAPS.isdisjoint(history.columns.actions)

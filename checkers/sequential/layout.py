@@ -19,7 +19,7 @@ class Layout:
     def __init__(self, past: CausalOrder, *, is_causal: bool) -> None:
         self.past, self.traced = past, past.traced
         self.clocks: Clocks | None = past.clocks if is_causal else None
-        self.chains = int(past.chain.max(initial=-1)) + 1
+        self.chains = past.chains
 
     @cached_property
     def chain(self) -> list[int]:

@@ -10,9 +10,10 @@ puts no write before a read of the initial value: take the reader's transactions
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from heapq import heappop, heappush
+from operator import itemgetter
 from types import ModuleType
 from typing import NamedTuple
 
@@ -239,7 +240,7 @@ class Saturation:
         for others in self.heads.values():
             if others.clocks[-1][chain] <= place:
                 continue
-            first = bisect_right(others.clocks, place, key=_component(chain))
+            first = bisect_right(others.clocks, place, key=itemgetter(chain))
             for each in range(first, len(others.clocks)):
                 raised = np.maximum(others.clocks[each], clock)
                 if others.clocks[each] is not clock and np.array_equal(raised, others.clocks[each]):
@@ -260,7 +261,3 @@ class Saturation:
         if not self.is_dirty[at]:
             self.is_dirty[at] = True
             heappush(self.dirty, at)
-
-
-def _component(chain: int) -> Callable[[Numbers], int]:
-    return lambda clock: int(clock[chain])

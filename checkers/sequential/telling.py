@@ -2,41 +2,25 @@
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
-from ..causality.order import by_row
 from ..causality.past import CausalOrder
-from ..reads_from.reading import Naming, operations_of
+from ..causality.paths import Predecessors
+from ..reads_from.reading import Hop, Naming, rows_of
 from ..reads_from.traced import INITIAL, ReadsFrom
 from ..verdict import Anomaly
 from .search import View
-
-if TYPE_CHECKING:
-    import networkx as nx
-
-
-class Link(NamedTuple):
-    """One transaction before another in a view. `why` is so, wr, or conflict: a write before the one that was read.
-
-    `read` is the row of the reads that is the reason, -1 where it is session order.
-    """
-
-    before: int
-    after: int
-    why: str
-    read: int = -1
 
 
 class Proof(NamedTuple):
     """What shows that a view has no order: links, each pair after what it rests on; `closing` are those of the cycle."""
 
-    links: tuple[Link, ...]
-    closing: tuple[Link, ...]
+    links: tuple[Hop, ...]
+    closing: tuple[Hop, ...]
 
 
 def prove(past: CausalOrder, view: View, *, is_causal: bool) -> Proof:
@@ -44,29 +28,29 @@ def prove(past: CausalOrder, view: View, *, is_causal: bool) -> Proof:
     if view.clash is None:
         raise ValueError("a view that has an order has no clash")
     ways = _Ways(past, view, is_causal=is_causal)
-    links: dict[Link, None] = {}
+    links: dict[Hop, None] = {}
     row, source, read = view.clash
     reader = int(past.traced.reads[read, 0])
     seen = ways.path(row, reader)
     ways.support(seen, links)
     if source == INITIAL:
-        return Proof(tuple(links), (*_links(seen), Link(reader, row, "rw", read)))
+        return Proof(tuple(links), (*_links(seen), Hop(reader, row, "rw", read)))
     back = ways.path(source, row)
     ways.support(back, links)
-    last = Link(row, source, "conflict", read)
+    last = Hop(row, source, "conflict", read)
     if row == reader:
-        last = Link(source, row, "wr", read)
+        last = Hop(source, row, "wr", read)
         back = ways.path(row, source)
         ways.support(back, links)
     links[last] = None
     return Proof(tuple(links), (*_links(back), last))
 
 
-_Way: TypeAlias = tuple[tuple[Link, int], ...]
+_Way: TypeAlias = tuple[tuple[Hop, int], ...]
 """A path: its links, each with its number among the pairs, -1 for one that the model gives."""
 
 
-def _links(way: _Way) -> tuple[Link, ...]:
+def _links(way: _Way) -> tuple[Hop, ...]:
     return tuple(link for link, _ in way)
 
 
@@ -81,52 +65,37 @@ class _Ways:
         chosen = np.flatnonzero(own | is_causal)
         edges, given = past.session_edges, past.read_edges
         self.view, self.traced = view, traced
+        reads = np.column_stack((given.before, given.after, given.cause))[chosen]
         self.links = [
-            *(Link(before, after, "so") for before, after in _pairs(edges.before, edges.after)),
-            *(
-                Link(before, after, "wr", read)
-                for (before, after), read in zip(
-                    _pairs(given.before[chosen], given.after[chosen]), given.cause[chosen].tolist(), strict=True
-                )
-            ),
+            Hop(before, after, "so") for before, after in np.column_stack((edges.before, edges.after)).tolist()
         ]
+        self.links += [Hop(before, after, "wr", read) for before, after, read in reads.tolist()]
         self.given = len(self.links)
-        self.links += [Link(before, after, "conflict", read) for before, after, read in view.pairs.tolist()]
-        starts, numbers = by_row(len(traced), np.array([link.after for link in self.links], np.int64))
-        self.starts, self.edges = starts.tolist(), numbers.tolist()
+        self.links += [Hop(before, after, "conflict", read) for before, after, read in view.pairs.tolist()]
+        ends = np.array([(link.before, link.after) for link in self.links], np.int64).reshape(-1, 2)
+        self.graph = Predecessors(len(traced), *ends.T)
 
     def path(self, begin: int, end: int, pairs: int | None = None) -> _Way:
         """A shortest path that needs the first so many pairs alone; none where the ends are one."""
         limit = len(self.links) if pairs is None else self.given + pairs
-        via: dict[int, int] = {}
-        todo = deque([end])
-        while begin not in via and begin != end:
-            row = todo.popleft()
-            for edge in self.edges[self.starts[row] : self.starts[row + 1]]:
-                earlier = self.links[edge].before
-                if edge < limit and earlier not in via:
-                    via[earlier] = edge
-                    todo.append(earlier)
-        found: list[int] = []
-        while begin != end:
-            found.append(via[begin])
-            begin = self.links[found[-1]].after
+        found = [] if begin == end else self.graph.path(begin, end, below=limit)
+        assert found is not None, "the search has come this way"
         return self._merged(found)
 
     def _merged(self, edges: Sequence[int]) -> _Way:
         """With each run of session order as one link."""
-        merged: list[tuple[Link, int]] = []
+        merged: list[tuple[Hop, int]] = []
         for edge in edges:
             link, pair = self.links[edge], edge - self.given
             if merged and link.why == merged[-1][0].why == "so":
-                merged[-1] = Link(merged[-1][0].before, link.after, "so"), -1
+                merged[-1] = Hop(merged[-1][0].before, link.after, "so"), -1
             else:
                 merged.append((link, max(pair, -1)))
         return tuple(merged)
 
-    def support(self, way: _Way, links: dict[Link, None]) -> None:
+    def support(self, way: _Way, links: dict[Hop, None]) -> None:
         """Add the links of a path, each pair after the links that it rests on."""
-        todo: list[tuple[Link, int, bool]] = [(link, pair, False) for link, pair in reversed(way)]
+        todo: list[tuple[Hop, int, bool]] = [(link, pair, False) for link, pair in reversed(way)]
         while todo:
             link, pair, is_ready = todo.pop()
             if link in links:
@@ -140,35 +109,21 @@ class _Ways:
             todo += [(each, number, False) for each, number in reversed(self.path(before, reader, pair))]
 
 
-def _pairs(before: Any, after: Any) -> list[tuple[int, int]]:
-    return list(zip(before.tolist(), after.tolist(), strict=True))
-
-
 def involved(traced: ReadsFrom, proof: Proof) -> list[int]:
     """The transactions that show it by themselves."""
-    links = (*proof.links, *proof.closing)
-    rows = {row for link in links for row in (link.before, link.after)}
-    reads = [link.read for link in links if link.read >= 0]
-    rows |= {int(row) for row in traced.reads[reads][:, (0, 2)].reshape(-1)}
-    return sorted(rows - {INITIAL})
+    return rows_of(traced, (*proof.links, *proof.closing))
 
 
 def tell(traced: ReadsFrom, view: View, proof: Proof) -> Anomaly:
     """The anomaly. Its story names operations by the number of the event that began them."""
-    import networkx as nx  # noqa: PLC0415  # heavy, and only a refutation needs it
-
     teller = _Teller(traced, view)
-    rows = involved(traced, proof)
-    lines = teller.introduction(rows)
-    lines += [teller.link(link) for link in proof.links]
+    lines = [teller.link(link) for link in proof.links]
     last = proof.closing[-1]
     is_initial = last.why == "rw"
     end = f"But {teller.link(last)}" if is_initial else teller.circle(proof.closing)
-    graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
-    for link in dict.fromkeys((*proof.links, *proof.closing)):
-        graph.add_edge(teller.node(link.before), teller.node(link.after), kind=link.why, reason=teller.link(link))
+    hops = [(link, teller.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
     kind = "view-initial-read" if is_initial else "cyclic-view"
-    return Anomaly(kind=kind, story=(*lines, end), operations=operations_of(traced, rows), graph=graph)
+    return teller.anomaly(kind, involved(traced, proof), (*lines, end), hops)
 
 
 class _Teller(Naming):
@@ -176,7 +131,7 @@ class _Teller(Naming):
         super().__init__(traced)
         self.reader = self.session(int(view.reader[0]))
 
-    def link(self, link: Link) -> str:
+    def link(self, link: Hop) -> str:
         before, after = self.name(link.before), self.name(link.after)
         match link.why:
             case "so":
@@ -193,7 +148,7 @@ class _Teller(Naming):
             f"the value{self.key(link.read)} that {after} wrote, and {before} comes before {reader}"
         )
 
-    def circle(self, closing: Sequence[Link]) -> str:
+    def circle(self, closing: Sequence[Hop]) -> str:
         rows = [closing[0].before, *(link.after for link in closing)]
         if any(before.after != after.before for before, after in pairwise(closing)):
             raise ValueError("the links of a cycle follow each other")

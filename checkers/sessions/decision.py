@@ -119,7 +119,7 @@ class Judging:
         """
         patterns = Patterns(self.traced)
         past = patterns.past
-        if too_large(len(self.traced), past.chains) is not None or patterns.causes.is_cyclic:
+        if too_large(len(self.traced), past.chains) is not None or patterns.past.causes.is_cyclic:
             return None
         if past.is_overwritten.any() or patterns.arbitration.is_cyclic:
             return None

@@ -17,24 +17,15 @@ import numpy as np
 
 from ..causality.order import Precedence
 from ..causality.paths import Predecessors
+from ..reads_from.reading import Hop
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees, Scope
 from .lists import Lists, Sight
-from .steps import WHYS, Edges, Steps, Why, edges, joined
+from .steps import WHYS, Edges, Steps, edges, joined
 
 LIMIT: Final = 4_000_000
 """How many pairs of writes that no session orders are looked at."""
 _NOTHING: Final = np.zeros(0, dtype=np.int64)
-
-
-@dataclass(frozen=True, slots=True)
-class Hop:
-    """One transaction before another; `read` is a row of the reads where one is the reason, or else -1."""
-
-    before: int
-    after: int
-    why: Why
-    read: int = -1
 
 
 Ways: TypeAlias = tuple[tuple[Hop, ...], ...]

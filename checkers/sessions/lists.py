@@ -160,7 +160,7 @@ class Sight:
         first, beyond = (np.searchsorted(lists.key, key, side=side) for side in ("left", "right"))
         stride = int(self.traced.position.max(initial=0)) + 2
         sought = lists.group * stride + lists.at
-        found: list[PassedOver] = []
+        found = [PassedOver(*np.zeros((4, 0), dtype=np.int64))]
         for step in range(int((beyond - first).max(initial=0))):
             read = np.flatnonzero(first + step < beyond)
             group = first[read] + step
@@ -170,10 +170,7 @@ class Sight:
             pick = self._last if lists.is_ordered else self._all
             found.append(pick(lists, by_key[read[some]], group[some], end[some], limit))
             limit -= len(found[-1].single)
-        nothing = np.zeros(0, dtype=np.int64)
-        return PassedOver(*(np.concatenate([nothing, *parts]) for parts in zip(*found, strict=True))) if found else (
-            PassedOver(nothing, nothing, nothing, nothing)
-        )  # fmt: skip
+        return PassedOver(*map(np.concatenate, zip(*found, strict=True)))
 
     def _last(self, lists: Lists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:  # noqa: ARG002  # as _all
         """Of ordered ones the last: the others come before it."""

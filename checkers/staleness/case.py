@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -12,7 +12,7 @@ import numpy as np
 from ...histories.history import History
 from ...histories.values import identity
 from ..causality.oddities import odd
-from ..reads_from.reading import Parts, taken_for_granted
+from ..reads_from.reading import taken_for_granted, with_its_history
 from ..reads_from.traced import INITIAL, NotApplicable, Numbers, Outside, ReadsFrom
 from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly
@@ -101,7 +101,7 @@ class RegisterHistory:
         if not len(chosen):
             return None
         reader, _, source = self.traced.reads[self._first(chosen)].tolist()
-        return self._by_itself(tell_future(self.traced, reader, source))
+        return with_its_history(self.traced, tell_future(self.traced, reader, source))
 
     def stale(self, rows: Numbers) -> Anomaly | None:
         """The first read of these rows that returned what had been overwritten."""
@@ -110,12 +110,7 @@ class RegisterHistory:
             return None
         first = self._first(chosen)
         reader, _, source = self.traced.reads[first].tolist()
-        return self._by_itself(tell_stale(self.traced, reader, source, int(self.reads.overwriter[first])))
-
-    def _by_itself(self, anomaly: Anomaly) -> Anomaly:
-        """With its operations, and all that these read from, as a history."""
-        parts = Parts(self.traced)
-        return replace(anomaly, history=parts.history(parts.closed([each.invocation for each in anomaly.operations])))
+        return with_its_history(self.traced, tell_stale(self.traced, reader, source, int(self.reads.overwriter[first])))
 
     def _first(self, rows: Numbers) -> int:
         """Which of these reads began first."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
@@ -18,7 +19,7 @@ from ..reads_from.excuses import excuse
 from ..reads_from.own_order import in_own_order
 from ..reads_from.reading import proven, vacuous
 from ..reads_from.traced import INITIAL, NotApplicable, Outside, ReadsFrom
-from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from .case import RegisterHistory
 from .measure import (
     Measured,
@@ -164,13 +165,7 @@ def _answered(case: RegisterHistory, model: str, check: Callable[[RegisterHistor
         )
     except NotApplicable as failure:
         named = "".join(f"; {operation} (event {operation.invocation})" for operation in failure.operations)
-        return Undecided(
-            f"not applicable: {failure}{named}",
-            checker="staleness",
-            consistency=model,
-            operations=len(case.history.pairing),
-            notes=case.history.remarks,
-        )
+        return undecided_on(case.history, f"not applicable: {failure}{named}", checker="staleness", consistency=model)
 
 
 def _told_by_safe(case: RegisterHistory) -> RegisterHistory:
@@ -237,26 +232,22 @@ def _of_single_reads(case: RegisterHistory, rows: Any, anomaly: Anomaly | None) 
     return Upheld(witness=case.sources(rows), method="intervals", evidence=evidence)
 
 
-def _measured(what: Bounded) -> Callable[[RegisterHistory], Verdict]:
+def _measured(what: Bounded, case: RegisterHistory) -> Verdict:
     """Holds with the least bound that makes it hold."""
-
-    def check(case: RegisterHistory) -> Verdict:
-        anomaly = case.odd() or (None if what == "t" else case.future())
-        if anomaly is not None:
-            return Refuted(anomaly, method="zones")
-        measured = measure(case, what)
-        evidence, method = _evidence(what, measured), "search" if measured.steps else "zones"
-        if measured.lower < measured.upper:
-            return Undecided(_open(measured), method=method, evidence=evidence)
-        return Upheld(witness=_witness(case, what, measured), method=method, evidence=evidence)
-
-    return check
+    anomaly = case.odd() or (None if what == "t" else case.future())
+    if anomaly is not None:
+        return Refuted(anomaly, method="zones")
+    measured = measure(case, what)
+    evidence, method = _evidence(what, measured), "search" if measured.steps else "zones"
+    if measured.lower < measured.upper:
+        return Undecided(_open(measured), method=method, evidence=evidence)
+    return Upheld(witness=_witness(case, what, measured), method=method, evidence=evidence)
 
 
 _CHECKS: Final[Mapping[str, Callable[[RegisterHistory], Verdict]]] = {
     "register.safe": _safe,
     "register.regular": _regular,
-    **{model: _measured(what) for what, model in MODEL_OF.items()},
+    **{model: partial(_measured, what) for what, model in MODEL_OF.items()},
 }
 
 

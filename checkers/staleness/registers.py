@@ -17,7 +17,7 @@ import numpy.typing as npt
 
 from ...histories.columns import NO_TIME, sorted_by
 from ...histories.history import History
-from ..reads_from.traced import INITIAL, NEVER, NotApplicable, Numbers, ReadsFrom
+from ..reads_from.traced import INITIAL, NEVER, NO_CLOCK, NotApplicable, Numbers, ReadsFrom
 
 START: Final = -(2**61)
 """Before everything; a number that arithmetic with times cannot overflow."""
@@ -25,15 +25,8 @@ END: Final = 2**61
 """After everything."""
 AXIS: Final = 2**61
 """How long the axis may be on which registers lie one after the other."""
-READS: Final = frozenset({"read", "get"})
-WRITES: Final = frozenset({"write", "put"})
 
 _Number = TypeVar("_Number", np.int64, np.bool_)
-
-NO_CLOCK: Final = (
-    "the times come from several clocks of unknown error, so nobody knows what came first. "
-    "Say in the header how far the clocks may be apart (clock_error_ns)"
-)
 
 
 @dataclass(frozen=True, eq=False)

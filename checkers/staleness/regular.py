@@ -24,8 +24,8 @@ from ...histories.columns import ABSENT, CODES
 from ...histories.event import Kind
 from ...histories.pairing import operations
 from ...histories.values import Value, identity
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
-from .registers import END, READS, START, Spans
+from ..reads_from.traced import INITIAL, READS, Numbers, ReadsFrom
+from .registers import END, START, Spans
 
 NOBODY: Final = -1
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import permutations
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, TypeAlias
 
 import numpy as np
 
 from ...histories.event import Operation
 from ...histories.values import to_json
+from ..graphs import Edge, anomaly_graph
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from ..runs.notes import milliseconds
 from ..verdict import Anomaly
@@ -18,22 +19,10 @@ from .measure import Tight, came
 from .registers import Clusters, Spans
 from .witness import tell
 
-if TYPE_CHECKING:
-    import networkx as nx
-
 Bounded: TypeAlias = Literal["k", "delta", "t"]
 
 WRITES_MAX: Final = 5
 """Of how many writes a story tells every order."""
-
-
-class Edge(NamedTuple):
-    """Why one comes before another; either is an invocation, or INITIAL for what was there at first."""
-
-    before: int
-    after: int
-    kind: str
-    reason: str
 
 
 @dataclass
@@ -52,16 +41,7 @@ class Telling:
     def anomaly(self, kind: str) -> Anomaly:
         """What was told."""
         involved = tuple(self.operations[index] for index in sorted(self.operations))
-        return Anomaly(kind=kind, story=tuple(self.story), operations=involved, graph=_graph(self.edges))
-
-
-def _graph(edges: Sequence[Edge]) -> nx.MultiDiGraph[Any]:
-    import networkx as nx  # noqa: PLC0415  # heavy, and only a refutation needs it
-
-    graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
-    for edge in edges:
-        graph.add_edge(edge.before, edge.after, kind=edge.kind, reason=edge.reason)
-    return graph
+        return Anomaly(kind=kind, story=tuple(self.story), operations=involved, graph=anomaly_graph(self.edges))
 
 
 def _took_effect(telling: Telling, traced: ReadsFrom, transaction: int) -> None:

@@ -16,7 +16,8 @@ from msgspec.structs import replace
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity
-from .registers import END, READS, START, WRITES
+from ..reads_from.traced import READS, WRITES
+from .registers import END, START
 
 Entries: TypeAlias = npt.NDArray[np.int64]
 """Indices of invocations. A number below 0 stands for a write outside of the history, which may have been at any time: -1 for
