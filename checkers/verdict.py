@@ -11,7 +11,7 @@ A verdict refuses to be a bool, so that nobody can take 'nobody knows' for a pas
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeAlias
 
 from ..histories.event import Operation
@@ -251,6 +251,11 @@ def conclude(anomaly: Anomaly | None = None, *, doubt: str = "", vacuous: str = 
     if anomaly is not None:
         return Refuted(anomaly, **about)
     return Undecided(doubt or vacuous, is_vacuous=not doubt, **about) if doubt or vacuous else Upheld(**about)
+
+
+def finding_of(verdict: Verdict, **changes: Any) -> dict[str, Any]:
+    """What a verdict has in common with all others, to make one of another kind with."""
+    return {each.name: getattr(verdict, each.name) for each in fields(Finding)} | changes
 
 
 def undecided_on(history: History, reason: str, **about: Any) -> Undecided:

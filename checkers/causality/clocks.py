@@ -13,7 +13,7 @@ from ...histories.trace import Trace
 from ...histories.values import to_json
 from ..runs.happens_before import HappensBefore, Post
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .tell import at, graph_of, name, tell, tell_path
+from .tell import at, graph_of, tell, tell_path
 
 COUNTING = "clocks that count messages, O(n k)"
 PAIRWISE = "all pairs, O(n² k)"
@@ -37,35 +37,19 @@ class ClockCondition:
         if order.inapplicable:
             return Undecided(reason=f"not applicable: {order.inapplicable}", checker="clock-condition")
         clocks = [clock_of(post) for post in order.posts]
-        if all(_counts_messages(post, clock, order.nodes) for post, clock in zip(order.posts, clocks, strict=True)):
-            return self._upheld(order, COUNTING)
-        wrong = _first_wrong(order, clocks)
-        return self._upheld(order, PAIRWISE) if wrong is None else self._refuted(order, *wrong)
-
-    @staticmethod
-    def _upheld(order: HappensBefore, method: str) -> Upheld:
-        count = len(order.posts)
-        return Upheld(
-            checker="clock-condition",
-            method=method,
-            operations=count,
-            evidence={
-                "messages": count,
-                "deliveries": order.deliveries,
-                "ordered_pairs": order.ordered_pairs,
-                "concurrent_pairs": count * (count - 1) // 2 - order.ordered_pairs,
-            },
-            witness={name(post.message): post.past for post in order.posts},
-        )
-
-    @staticmethod
-    def _refuted(order: HappensBefore, first: Post, last: Post) -> Refuted:
-        return Refuted(
-            _lost(order, first, last) if first.precedes(last) else _invented(order, first, last),
-            checker="clock-condition",
-            method=PAIRWISE,
-            operations=len(order.posts),
-        )
+        counts = all(_counts_messages(*each, order.nodes) for each in zip(order.posts, clocks, strict=True))
+        count, method = len(order.posts), COUNTING if counts else PAIRWISE
+        about: dict[str, Any] = {"checker": "clock-condition", "method": method, "operations": count}
+        if not counts and (wrong := _first_wrong(order, clocks)):
+            first, last = wrong
+            return Refuted(_lost(order, *wrong) if first.precedes(last) else _invented(order, *wrong), **about)
+        evidence = {
+            "messages": count,
+            "deliveries": order.deliveries,
+            "ordered_pairs": order.ordered_pairs,
+            "concurrent_pairs": count * (count - 1) // 2 - order.ordered_pairs,
+        }
+        return Upheld({str(post): post.past for post in order.posts}, evidence=evidence, **about)
 
 
 def clock_of(post: Post) -> Mapping[str, int]:

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
+from typing import Any
 
 from ...histories.trace import Note, Trace
 from ...histories.values import identity
 from ..runs.happens_before import HappensBefore, Post
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .tell import at, graph_of, name, tell, tell_path
+from .tell import at, graph_of, tell, tell_path
 
 METHOD = "vector clocks of the checker, O(n k)"
 
@@ -68,10 +69,11 @@ class CausallyDelivered:
     def check(self, trace: Trace, /) -> Verdict:
         """Refuted by the first note `shown` that comes too early."""
         order = HappensBefore(trace)
+        about: dict[str, Any] = {"checker": "causal-delivery", "method": METHOD}
         if order.inapplicable:
-            return self._inapplicable(order.inapplicable)
+            return Undecided(f"not applicable: {order.inapplicable}", **about)
         shelves = {node: ShownMessages([0] * len(order.nodes)) for node in order.nodes}
-        shown = 0
+        count, shown = len(order.posts), 0
         for place, note in enumerate(trace):
             shelf = shelves[note.node]
             if note.kind == "crash":
@@ -79,61 +81,27 @@ class CausallyDelivered:
             elif note.kind in {"posted", "delivered", "shown"}:
                 post = order.post_of(note)
                 if post is None:
-                    return self._inapplicable(f"{tell(note)}, which nobody has posted")
+                    return Undecided(f"not applicable: {tell(note)}, which nobody has posted", **about)
                 lacking = shelf.lacking(post, order) if note.kind == "shown" else None
                 if lacking is not None:
-                    return self._refuted(trace, order, place, post, lacking)
+                    return Refuted(_too_early(trace[place:], order, post, lacking), operations=count, **about)
                 shelf.take(post, order, is_shown=note.kind == "shown")
                 shown += note.kind == "shown"
-        return self._upheld(order, shown)
-
-    @staticmethod
-    def _upheld(order: HappensBefore, shown: int) -> Upheld:
-        return Upheld(
-            checker="causal-delivery",
-            method=METHOD,
-            operations=len(order.posts),
-            evidence={
-                "messages": len(order.posts),
-                "deliveries": order.deliveries,
-                "shown": shown,
-                "ordered_pairs": order.ordered_pairs,
-            },
-            witness={name(post.message): post.past for post in order.posts},
-        )
-
-    @staticmethod
-    def _inapplicable(why: str) -> Undecided:
-        return Undecided(reason=f"not applicable: {why}", checker="causal-delivery", method=METHOD)
-
-    @staticmethod
-    def _refuted(trace: Trace, order: HappensBefore, place: int, post: Post, lacking: Post) -> Refuted:
-        shown = trace[place]
-        later = _shown_later(trace, place, lacking, order)
-        path = order.path(lacking, post)
-        edges = [(post.note, shown, "its message")]
-        edges += [(shown, later, f"earlier at {shown.node}")] if later else []
-        return Refuted(
-            Anomaly(
-                kind="shown-before-its-cause",
-                story=(*tell_path(path), _too_early(shown, later, lacking)),
-                facts=(lacking.note, post.note, shown),
-                graph=graph_of(path, *edges),
-            ),
-            checker="causal-delivery",
-            method=METHOD,
-            operations=len(order.posts),
-        )
+        told = {"messages": count, "deliveries": order.deliveries, "shown": shown, "ordered_pairs": order.ordered_pairs}
+        return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=told, **about)
 
 
-def _shown_later(trace: Trace, place: int, lacking: Post, order: HappensBefore) -> Note | None:
-    """When the node shows what it lacked, if it does."""
-    node = trace[place].node
-    later = (note for note in trace[place + 1 :] if note.node == node and note.kind == "shown")
-    return next((note for note in later if order.post_of(note) is lacking), None)
-
-
-def _too_early(shown: Note, later: Note | None, lacking: Post) -> str:
-    what = name(lacking.message)
-    ending = f"shows {what} only {at(later)}" if later else f"never shows {what}"
-    return f"Yet {tell(shown)} {at(shown)}, and {ending}"
+def _too_early(notes: Sequence[Note], order: HappensBefore, post: Post, lacking: Post) -> Anomaly:
+    """The first of these notes, which are the rest of a trace, shows a post whose cause is lacking."""
+    shown, path = notes[0], order.path(lacking, post)
+    there = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")
+    later = next((note for note in there if order.post_of(note) is lacking), None)
+    edges = [(post.note, shown, "its message")]
+    edges += [(shown, later, f"earlier at {shown.node}")] if later else []
+    ending = f"shows {lacking} only {at(later)}" if later else f"never shows {lacking}"
+    return Anomaly(
+        kind="shown-before-its-cause",
+        story=(*tell_path(path), f"Yet {tell(shown)} {at(shown)}, and {ending}"),
+        facts=(lacking.note, post.note, shown),
+        graph=graph_of(path, *edges),
+    )

@@ -131,16 +131,9 @@ class Validity(SafetyProperty):
 
 
 class OneAnswer:
-    """Every answer shows one and the same value, which somebody had proposed before it was told; null shows nothing.
-
-    Attributes:
-        proposes: the action that proposes its argument.
-    """
+    """Every answer shows one and the same value, which somebody had proposed before it was told; null shows nothing."""
 
     name: ClassVar[str] = "one-answer"
-
-    def __init__(self, *, proposes: str = "propose") -> None:
-        self.proposes = proposes
 
     def check(self, history: History, /) -> Verdict:
         """Refuted by the first answer that differs, or that nobody had proposed; Undecided where no answer shows a value."""
@@ -162,7 +155,7 @@ class OneAnswer:
         """When each value was proposed first."""
         found: dict[Any, int] = {}
         for operation in history.operations:
-            if operation.action == self.proposes:
+            if operation.action == "propose":
                 place = found.setdefault(identity(operation.argument), operation.began)
                 found[identity(operation.argument)] = min(place, operation.began)
         return found

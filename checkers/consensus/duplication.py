@@ -11,6 +11,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import Value, identity, to_json
+from ..grouping import element_of, grouped
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
@@ -81,11 +82,7 @@ class AtMostOnce(SafetyProperty):
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """The verdict on trace and history together: one refutation is enough, and one that holds if the other is silent."""
         verdicts = [self.check(evidence.trace), TokensOnce().check(evidence.history)]
-        for wanted in (Refuted, Upheld):
-            found = [verdict for verdict in verdicts if isinstance(verdict, wanted)]
-            if found:
-                return found[0]
-        return verdicts[0]
+        return min(verdicts, key=lambda verdict: (Refuted, Upheld, Undecided).index(type(verdict)))
 
 
 def _command(note: Note) -> Any:
@@ -139,10 +136,7 @@ class TokensOnce:
 
 def _tokens(operations: Iterable[Operation]) -> dict[Any, Operation]:
     """The operation of each argument that was sent only once, by key and argument."""
-    senders: dict[Any, list[Operation]] = {}
-    for operation in operations:
-        if operation.argument is not None:
-            senders.setdefault((identity(operation.key), identity(operation.argument)), []).append(operation)
+    senders = grouped((each for each in operations if each.argument is not None), element_of)
     return {token: sent[0] for token, sent in senders.items() if len(sent) == 1}
 
 

@@ -7,6 +7,7 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.trace import LIFECYCLE, TRANSPORT, Note
 from ...histories.values import identity
+from ..grouping import grouped
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
@@ -161,11 +162,8 @@ class DecreesDurable(SafetyProperty):
         return None
 
     def _acceptances(self, slot: int) -> dict[Any, list[Note]]:
-        found: dict[Any, list[Note]] = {}
-        for disk in self._disks.values():
-            if slot > disk.snapshot and slot in disk.held:
-                found.setdefault(identity(disk.held[slot].fact("value")), []).append(disk.held[slot])
-        return found
+        held = (disk.held[slot] for disk in self._disks.values() if slot > disk.snapshot and slot in disk.held)
+        return grouped(held, lambda note: identity(note.fact("value")))
 
     def _is_durable(self, slot: int) -> bool:
         covered = sum(slot <= disk.snapshot for disk in self._disks.values())

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any, ClassVar, Final, NamedTuple
 
 from ...histories.event import Operation
@@ -10,7 +11,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import Note, Trace
 from ...histories.values import Value, identity
-from ..runs.deadline import METHOD, Bound, Deadline, Timely
+from ..runs.deadline import METHOD, Timely
 from ..runs.notes import number
 from ..runs.timeline import Timeline
 from ..verdict import Undecided, Upheld, Verdict, gravest
@@ -39,10 +40,7 @@ class Reelection(Timely):
     def _judge(self, evidence: Evidence, leads: Note, crash: Note) -> Verdict:
         since = max(crash.time, Timeline(evidence).heal_ns or 0)
         successor = next((note for note in evidence.trace.of_kind("leads") if note.time >= crash.time), None)
-        deadline = self.deadline(evidence, since)
-        facts = (leads, crash) if successor is None else (leads, crash, successor)
-        happened = successor.time if successor else None
-        return deadline.verdict(f"a leader after {leads.node}", happened, checker=self.name, facts=facts)
+        return self.deadline(evidence, since).noted(f"a leader after {leads.node}", successor, leads, crash)
 
 
 def _leader_crashes(trace: Iterable[Note]) -> list[tuple[Note, Note]]:
@@ -57,6 +55,7 @@ def _leader_crashes(trace: Iterable[Note]) -> list[tuple[Note, Note]]:
     return list(crashes.values())
 
 
+@dataclass(frozen=True, kw_only=True)
 class Decides(Timely):
     """Eventually a decision is made: after the heal, within the bound, there is one that was not made before.
 
@@ -70,11 +69,7 @@ class Decides(Timely):
 
     name: ClassVar[str] = "decides"
 
-    def __init__(
-        self, *, bound: Bound, period: Bound | None = None, asks: Callable[[Operation], bool] | None = None
-    ) -> None:
-        super().__init__(bound=bound, period=period)
-        self.asks = asks
+    asks: Callable[[Operation], bool] | None = None
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Upheld, or Refuted as late or stuck; Undecided where the run ended too early to tell."""
@@ -84,11 +79,7 @@ class Decides(Timely):
         asked = healed if self.asks is None else _first_asked(evidence.history, self.asks, after_ns=healed)
         if asked is None:
             return Undecided("nothing to judge: nobody asked for a decision after the heal", checker=self.name)
-        new = _first_new_decision(evidence, after_ns=healed)
-        deadline = self.deadline(evidence, asked)
-        return deadline.verdict(
-            "a new decision", new.time if new else None, checker=self.name, facts=(new,) if new else ()
-        )
+        return self.deadline(evidence, asked).noted("a new decision", _first_new_decision(evidence, after_ns=healed))
 
 
 def _first_asked(history: History, asks: Callable[[Operation], bool], *, after_ns: int) -> int | None:
@@ -146,23 +137,17 @@ class CatchesUp(Timely):
         healed = Timeline(evidence).heal_ns
         goal = None if healed is None else last_commit(evidence.trace, healed)
         if healed is None or goal is None:
-            return Undecided("nothing was committed before the heal", checker="catches-up")
+            return Undecided("nothing was committed before the heal", checker=self.name)
         since, members = _membership(evidence.trace)
         index = number(goal, "index")
         found = []
         for each in _living(evidence.trace, members, index):
             since_ns = healed if each.node in evidence.trace.nodes else max(healed, since)
-            found.append(_judged(each, index, goal, self.deadline(evidence, since_ns)))
+            what = f"news at {each.node} that index {index} is committed"
+            found.append(self.deadline(evidence, since_ns).noted(what, each.knows, goal))
         if not found:
-            return Undecided("no member lives at the end", checker="catches-up")
-        return gravest(found, Upheld(checker="catches-up", method=METHOD, evidence={"members": len(found)}))
-
-
-def _judged(behind: _Behind, index: int, goal: Note, deadline: Deadline) -> Verdict:
-    what = f"news at {behind.node} that index {index} is committed"
-    facts = (goal,) if behind.knows is None else (goal, behind.knows)
-    happened = None if behind.knows is None else behind.knows.time
-    return deadline.verdict(what, happened, checker="catches-up", facts=facts)
+            return Undecided("no member lives at the end", checker=self.name)
+        return gravest(found, Upheld(checker=self.name, method=METHOD, evidence={"members": len(found)}))
 
 
 def last_commit(trace: Trace, until_ns: int) -> Note | None:

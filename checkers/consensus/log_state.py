@@ -12,10 +12,9 @@ from typing import Any, Final
 
 import msgspec
 
-from ...histories.errors import MalformedHistory
 from ...histories.trace import Note
 from ...histories.values import Value, identity, same
-from ..runs.notes import number
+from ..runs.notes import malformed_note, number
 
 PLAIN: Final = frozenset({int, str, bool, type(None)})
 """Types whose values are the same exactly when they are equal, and their types are."""
@@ -108,11 +107,7 @@ class Configurations:
         """Take in a `configured`. Whatever came from that index on is gone: a truncation took it away."""
         index, members = number(note, "index"), note.facts[1]
         if not isinstance(members, tuple) or not all(isinstance(member, str) for member in members):
-            raise MalformedHistory(
-                f"in the note '{note}' the members are no list of nodes",
-                field="members",
-                hint="Note the facts in the order in which `histories.trace.FACTS` names them",
-            )
+            raise malformed_note(note, "members", "are no list of nodes")
         self._from = [known for known in self._from if known.index < index]
         self._from.append(Configuration(index, tuple(map(str, members))))
         self.settle(self._settled)

@@ -31,13 +31,12 @@ class LeaderAppendOnly(LogProperty):
         kind = note.kind
         if kind == "leads":
             self._leads[note.node] = note
-        if kind not in REWRITES:
-            leads = self._leads.get(note.node)
-            if leads is not None and (kind in LIFECYCLE or _is_in_higher_term(note, than=leads)):
-                del self._leads[note.node]
-            return None
         leads = self._leads.get(note.node)
         if leads is None:
+            return None
+        if kind not in REWRITES:
+            if kind in LIFECYCLE or _is_in_higher_term(note, than=leads):
+                del self._leads[note.node]
             return None
         self.judged += 1
         return None if change.lost_from is None else _rewrites(leads, note, change)

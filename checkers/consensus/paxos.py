@@ -10,11 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple, TypeAlias
 
-from ...histories.errors import MalformedHistory
 from ...histories.trace import Note
 from ...histories.values import identity, to_json
 from ..runs.monitor import SafetyProperty
-from ..runs.notes import number, tell
+from ..runs.notes import malformed_note, number, tell
 from ..verdict import Anomaly
 
 Ballot: TypeAlias = tuple[int, str]
@@ -30,11 +29,8 @@ def ballot_of(note: Note) -> Ballot:
     match told:
         case (int(count), str(node)) if not isinstance(count, bool):
             return count, node
-    raise MalformedHistory(
-        f"in the note '{note}' the ballot is no number with a node",
-        field="ballot",
-        hint="Note a ballot as [number, node]; ballots are compared in that order",
-    )
+    hint = "Note a ballot as [number, node]; ballots are compared in that order"
+    raise malformed_note(note, "ballot", "is no number with a node", hint)
 
 
 def called(ballot: Ballot) -> str:
@@ -105,18 +101,8 @@ def _broken(bound: _Bound, ballot: Ballot, note: Note) -> Anomaly:
     return tell(kind, headline, bound.note, note, because="Below what it has promised, an acceptor does nothing.")
 
 
-class _Votes:
-    """Who accepted what in one slot: by ballot, then by value, then by node."""
-
-    def __init__(self) -> None:
-        self.by_ballot: dict[Ballot, dict[Any, dict[str, Note]]] = {}
-
-    def add(self, note: Note) -> tuple[Ballot, dict[str, Note]]:
-        """Count an acceptance; answers its ballot, and all that are like it."""
-        ballot = ballot_of(note)
-        alike = self.by_ballot.setdefault(ballot, {}).setdefault(identity(note.fact("value")), {})
-        alike.setdefault(note.node, note)
-        return ballot, alike
+_Votes: TypeAlias = dict[Ballot, dict[Any, dict[str, Note]]]
+"""Who accepted what in one slot: by ballot, then by value, then by node."""
 
 
 class _Cluster(SafetyProperty):
@@ -127,8 +113,12 @@ class _Cluster(SafetyProperty):
         self._seen: dict[str, None] = {}
 
     def _add(self, note: Note) -> tuple[Ballot, dict[str, Note]]:
+        """Count an acceptance; answers its ballot, and all that are like it."""
         self._seen[note.node] = None
-        return self._votes.setdefault(number(note, "slot"), _Votes()).add(note)
+        votes, ballot = self._votes.setdefault(number(note, "slot"), {}), ballot_of(note)
+        alike = votes.setdefault(ballot, {}).setdefault(identity(note.fact("value")), {})
+        alike.setdefault(note.node, note)
+        return ballot, alike
 
     @property
     def _size(self) -> int:
@@ -149,7 +139,7 @@ class OneValuePerBallot(_Cluster):
         if note.kind != "accepted":
             return None
         ballot, _ = self._add(note)
-        values = list(self._votes[number(note, "slot")].by_ballot[ballot].values())
+        values = list(self._votes[number(note, "slot")][ballot].values())
         self.judged += 1
         if len(values) == 1:
             return None
@@ -176,7 +166,7 @@ class ChosenByQuorum(_Cluster):
     def _decide(self, note: Note) -> Anomaly | None:
         self.judged += 1
         slot, wanted = number(note, "slot"), identity(note.fact("value"))
-        ballots = self._votes[slot].by_ballot if slot in self._votes else {}
+        ballots = self._votes.get(slot, {})
         voters = {ballot: values[wanted] for ballot, values in ballots.items() if wanted in values}
         if any(self._is_majority(each) for each in voters.values()):
             return None
@@ -227,7 +217,7 @@ class ChosenStays(_Cluster):
 
     def _look_above(self, slot: int, chosen: _Chosen) -> Anomaly | None:
         """What was accepted at higher ballots before this was chosen."""
-        for ballot, values in self._votes[slot].by_ballot.items():
+        for ballot, values in self._votes[slot].items():
             other = next((voters for value, voters in values.items() if value != chosen.value), None)
             if ballot > chosen.ballot and other is not None:
                 return _overruled(slot, chosen, ballot, next(iter(other.values())))

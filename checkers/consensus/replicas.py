@@ -49,11 +49,6 @@ class Replicas:
             found = self._replicas[node] = Replica(self._prefixes)
         return found
 
-    @property
-    def known(self) -> Mapping[str, Replica]:
-        """The nodes that have noted anything, by name."""
-        return self._replicas
-
     def in_force(self, node: str) -> Sequence[Configuration]:
         """What a node goes by: the last configuration known to be committed, if it has told, to the current one."""
         founders = self._founders or Configuration(0, tuple(self._replicas))

@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 from ...histories.event import Kind, Operation
 from ...histories.values import identity, to_json
+from ..grouping import element_of
 from ..verdict import Anomaly, Objection
 from .collection import Read, Record, place_of, some
 from .judging import OfCollections
@@ -116,12 +117,12 @@ def owed_updates(record: Record) -> Iterator[Owed]:
     """The acknowledged updates that every final read of their collection has to show; see above."""
     initial = {identity(element) for element in record.initial}
     for add in record.adds:
-        removals = record.removals.get(_element(add), [])
+        removals = record.removals.get(element_of(add), [])
         if add.outcome is Kind.OK and all(_covers(add, remove) for remove in removals):
             yield Owed(add, True, tuple(removals))
     shown_by = _readers(record) if record.removes else {}
     for remove in record.removes:
-        key, element = _element(remove)
+        key, element = element_of(remove)
         adds = record.attempts.get((key, element), [])
         if remove.outcome is not Kind.OK or not (adds or element in initial):
             continue
@@ -150,11 +151,7 @@ def _covers(later: Operation, earlier: Operation) -> bool:
     return earlier.outcome is Kind.OK and earlier.precedes(later) and place_of(earlier) == place_of(later)
 
 
-def _element(update: Operation) -> tuple[Hashable, Hashable]:
-    return identity(update.key), identity(update.argument)
-
-
 def contested(record: Record) -> int:
     """How many elements were added and removed such that replicas may keep or drop them, as long as they agree."""
-    owed = {_element(each.update) for each in owed_updates(record)}
+    owed = {element_of(each.update) for each in owed_updates(record)}
     return sum(element in record.removals and element not in owed for element in record.attempts)

@@ -12,6 +12,7 @@ from typing import ClassVar
 
 from ...histories.event import Kind, Operation
 from ...histories.values import Value, identity, to_json
+from ..grouping import element_of, grouped
 from ..verdict import Anomaly, Objection
 from .collection import Read, Record, often, place_of
 from .judging import OfCollections
@@ -106,11 +107,8 @@ class Retained(OfCollections):
 
     def look(self, record: Record) -> Objection:
         """What there is to say against it."""
-        added: dict[tuple[Hashable, Hashable], list[Operation]] = {}
-        for add in record.adds:
-            key, element = identity(add.key), identity(add.argument)
-            if add.outcome is Kind.OK and (key, element) not in record.removals:
-                added.setdefault((key, place_of(add)), []).append(add)
+        kept = (add for add in record.adds if add.outcome is Kind.OK and element_of(add) not in record.removals)
+        added = grouped(kept, lambda add: (identity(add.key), place_of(add)))
         judged = 0
         for key, place, reads in record.by_place():
             for add in added.get((key, place), ()):

@@ -14,13 +14,14 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from functools import cached_property
 
 from ...histories.errors import MalformedHistory
-from ...histories.event import Kind, Operation, Process
+from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identities, identity, to_json
+from ..grouping import element_of, grouped
 from .quiescence import Quiescence
 
 
-def place_of(operation: Operation) -> str | tuple[Process]:
+def place_of(operation: Operation) -> Hashable:
     """Where a client looked: the node, or its session where no node is named."""
     return operation.node if operation.node is not None else (operation.session,)
 
@@ -109,17 +110,12 @@ class Record:
     @cached_property
     def finals(self) -> dict[Hashable, list[Read]]:
         """The final reads of each collection."""
-        found: dict[Hashable, list[Read]] = {}
-        for read in self.final_reads:
-            found.setdefault(read.key, []).append(read)
-        return found
+        return grouped(self.final_reads, lambda read: read.key)
 
     def by_place(self) -> Iterator[tuple[Hashable, Hashable, list[Read]]]:
         """Each collection at each place with its reads, in the order in which they ended."""
-        found: dict[tuple[Hashable, Hashable], list[Read]] = {}
-        for read in sorted(self.reads, key=lambda each: each.operation.ended or 0):
-            found.setdefault((read.key, place_of(read.operation)), []).append(read)
-        for (key, place), reads in found.items():
+        in_order = sorted(self.reads, key=lambda read: read.operation.ended or 0)
+        for (key, place), reads in grouped(in_order, lambda read: (read.key, place_of(read.operation))).items():
             yield key, place, reads
 
     # --- quiescence
@@ -147,11 +143,7 @@ def _answered(asked: Sequence[Operation], history: History) -> list[Read]:
 
 
 def _by_element(updates: Sequence[Operation]) -> dict[tuple[Hashable, Hashable], list[Operation]]:
-    found: dict[tuple[Hashable, Hashable], list[Operation]] = {}
-    for operation in updates:
-        if operation.outcome is not Kind.FAIL:
-            found.setdefault((identity(operation.key), identity(operation.argument)), []).append(operation)
-    return found
+    return grouped((update for update in updates if update.outcome is not Kind.FAIL), element_of)
 
 
 def elements_of(read: Operation, history: History) -> tuple[Value, ...]:

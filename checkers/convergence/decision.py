@@ -10,7 +10,7 @@ from ...histories.event import Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity
 from ..reads_from.traced import READS, WRITES, Outside
-from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
+from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_of
 from .agreement import Convergent, Lossless, contested
 from .appearance import DuplicateFree, PhantomFree
 from .collection import Record
@@ -57,7 +57,7 @@ def _visibility(history: History, outside: Outside) -> Verdict:
     if outside == "anything":
         excerpt = "not applicable: an excerpt does not show whether the system was quiet, nor all updates"
         return Undecided(excerpt, **about)
-    if actions <= {*ADDS, *REMOVES, READ} and _show_arrays(history):
+    if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_odd, history.operations)):
         return _of_collections(history, outside, about)
     if actions <= {*WRITES, *READS}:
         return _of_registers(history, outside, about)
@@ -108,20 +108,9 @@ def _of_registers(history: History, outside: Outside, about: dict[str, Any]) -> 
 def _strong(visibility: Verdict) -> Verdict:
     """What the verdict on visibility, which strong convergence implies, says about it."""
     if isinstance(visibility, Upheld):
-        return Undecided(
-            "not applicable: needs the states of replicas, which a trace tells and a history does not",
-            checker=visibility.checker,
-            consistency="eventual.strong",
-            method=visibility.method,
-            operations=visibility.operations,
-            notes=visibility.notes,
-        )
+        reason = "not applicable: needs the states of replicas, which a trace tells and a history does not"
+        visibility = Undecided(reason, **finding_of(visibility, evidence={}))
     return replace(visibility, consistency="eventual.strong")
-
-
-def _show_arrays(history: History) -> bool:
-    """Whether what is read is a collection; where only null is read, and nobody writes, it may be one."""
-    return not any(map(_is_odd, history.operations))
 
 
 def _is_odd(operation: Operation) -> bool:

@@ -19,7 +19,7 @@ from ..causality.tell import tell
 from ..runs.deadline import PATIENCE
 from ..runs.notes import milliseconds
 from ..runs.timeline import Timeline
-from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, Refuted, Undecided, Verdict, conclude
 
 CHANGES: Final = (*LIFECYCLE, "posted", "delivered", "shown")
 """Notes of a change of what a node holds or shows."""
@@ -69,13 +69,13 @@ class Delivered:
         """The verdict."""
         timeline = Timeline(evidence)
         if timeline.heal_ns is None:
-            return self._undecided("quiescence is not declared: there is no phase 'heal' with a time")
+            return Undecided("quiescence is not declared: there is no phase 'heal' with a time", checker="delivered")
         acknowledged = [op for op in evidence.history.operations if op.action in self.adds and op.outcome is Kind.OK]
         texts = [identity(operation.argument) for operation in acknowledged]
         if len(set(texts)) < len(texts):
-            return self._undecided("not applicable: two acknowledged messages have the same text")
+            return Undecided("not applicable: two acknowledged messages have the same text", checker="delivered")
         if not evidence.trace.of_kind("posted"):
-            return self._undecided("the trace tells of no message")
+            return Undecided("the trace tells of no message", checker="delivered")
         ends = timeline.ended_ns
         dues = [due for due in self._dues(timeline, timeline.heal_ns, acknowledged) if due.shown or due.deadline < ends]
         return self._judge(dues, evidence.trace, timeline.heal_ns, ends)
@@ -99,17 +99,9 @@ class Delivered:
         if late is not None:
             return Refuted(self._late(late, trace), **about)
         if missing is not None:
-            reason = (
-                f"{_named(missing)} is missing at {missing.node}, and at {changed.node} something moved until the end"
-            )
+            reason = f"{to_json(missing.add.argument)} is missing at {missing.node}, and at {changed.node} something moved until the end"
             return Undecided(reason, until_ns=heal_ns + PATIENCE * self.bound_ns, **about)
-        if not dues:
-            return Undecided("no acknowledged message was due before the record ends", **about)
-        return Upheld(**about)
-
-    @staticmethod
-    def _undecided(reason: str) -> Undecided:
-        return Undecided(reason, checker="delivered")
+        return conclude(doubt="" if dues else "no acknowledged message was due before the record ends", **about)
 
     def _stuck(self, due: DueMessage, trace: Trace, changed: Note, ends: int) -> Anomaly:
         return Anomaly(
@@ -184,7 +176,3 @@ def _post(due: DueMessage, trace: Trace) -> list[Note]:
 def _beginning(due: DueMessage) -> tuple[str, ...]:
     ended = "" if due.add.completed_ns is None else f" at {milliseconds(due.add.completed_ns)}"
     return (f"{due.add} was acknowledged{ended}", f"Every node has to show it from {milliseconds(due.deadline)} on")
-
-
-def _named(due: DueMessage) -> str:
-    return to_json(due.add.argument)

@@ -14,9 +14,10 @@ from itertools import pairwise
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
+from ..grouping import by_key, element_of
 from ..minimal import minimal_history
 from ..reads_from.traced import READS, WRITES
-from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, Objection, Refuted, Verdict, conclude
 from .quiescence import Quiescence
 from .witness import WitnessFails
 
@@ -65,11 +66,8 @@ class Registers:
     def finals(self) -> dict[Hashable, list[Operation]]:
         """The answered final reads of each register that tell something."""
         quiescence = Quiescence(self.history)
-        found: dict[Hashable, list[Operation]] = {}
-        for read in self.reads:
-            if read.outcome is Kind.OK and quiescence.is_final(read) and _tells(read, self.history):
-                found.setdefault(identity(read.key), []).append(read)
-        return found
+        answered = (read for read in self.reads if read.outcome is Kind.OK and _tells(read, self.history))
+        return by_key(filter(quiescence.is_final, answered))
 
     @property
     def settled(self) -> FinalValues:
@@ -99,7 +97,7 @@ class Registers:
         apart = next(((one, two) for one, two in pairs if identity(one.result) != identity(two.result)), None)
         if apart is not None:
             return _differ(*apart)
-        written = {(identity(write.key), identity(write.argument)) for write in self.writes}
+        written = {element_of(write) for write in self.writes}
         acknowledged = {identity(write.key): write for write in reversed(self.writes) if write.outcome is Kind.OK}
         for key, (read, *_) in self.finals.items():
             is_initial = not self.knows_start or _is_initial(read, self.history)
@@ -165,7 +163,7 @@ class NewestWins:
     def check(self, history: History, /) -> Verdict:
         """The verdict; a read that returns no write at all is left to others."""
         registers = Registers(history)
-        writes = {(identity(write.key), identity(write.argument)): write for write in registers.writes}
+        writes = {element_of(write): write for write in registers.writes}
         newest: dict[Hashable, Operation] = {}
         for write in registers.writes:
             known = newest.get(identity(write.key))
@@ -186,6 +184,5 @@ class NewestWins:
                     )
                     anomaly = Anomaly("older-write-wins", story, operations=(returned, last, read))
                     return Refuted(anomaly, checker="newest-wins", operations=judged)
-        if not judged:
-            return Undecided("no final read returns a write", is_vacuous=True, checker="newest-wins")
-        return Upheld(checker="newest-wins", operations=judged)
+        vacuous = "" if judged else "no final read returns a write"
+        return conclude(vacuous=vacuous, checker="newest-wins", operations=judged)

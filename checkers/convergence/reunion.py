@@ -56,7 +56,7 @@ class Reunited(Timely):
         since_ns = max(healed_ns, apart.began.time)
         deadline = self.deadline(evidence, since_ns)
         happened = None if apart.ended is None else apart.ended.time
-        return deadline.verdict("one state at all replicas", happened, checker=self.name, facts=apart.states)
+        return deadline.verdict("one state at all replicas", happened, facts=apart.states)
 
 
 def separations(trace: Trace) -> Iterator[Separation]:

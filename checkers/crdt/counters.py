@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
 from ..verdict import Anomaly, Objection
 from .execution import Execution, LocalOperation
@@ -28,12 +28,12 @@ class Counter(OfReads):
     def look(self, execution: Execution, read: LocalOperation) -> Objection:
         """What there is to say against a read."""
         seen = execution.seen_by(read, self.increment)
-        strange = next((each for each in (*seen, read) if type(_number(each, read)) is not int), None)
+        strange = next((each for each in (*seen, read) if type(self._number(each)) is not int), None)
         if strange is not None:
             return f"not applicable: {strange} is about no integer"
-        settled = sum(_amount(each) for each in seen if not each.is_pending)
-        pending = [_amount(each) for each in seen if each.is_pending]
-        rest = _amount_of(read) - settled
+        settled = sum(self._number(each) for each in seen if not each.is_pending)
+        pending = [self._number(each) for each in seen if each.is_pending]
+        rest = self._number(read) - settled
         low, high = sum(min(0, each) for each in pending), sum(max(0, each) for each in pending)
         sums = sums_of(pending)
         if sums is None and low <= rest <= high:
@@ -52,6 +52,9 @@ class Counter(OfReads):
             ),
         )
 
+    def _number(self, operation: LocalOperation) -> Any:
+        return operation.result if operation.action == self.read else operation.argument
+
 
 def sums_of(amounts: Sequence[int]) -> frozenset[int] | None:
     """The sums of all choices from these numbers; None when there are more than `SUMS_MAX`."""
@@ -61,15 +64,3 @@ def sums_of(amounts: Sequence[int]) -> frozenset[int] | None:
         if len(sums) > SUMS_MAX:
             return None
     return frozenset(sums)
-
-
-def _number(operation: LocalOperation, read: LocalOperation) -> object:
-    return operation.result if operation is read else operation.argument
-
-
-def _amount(operation: LocalOperation) -> int:
-    return operation.argument if isinstance(operation.argument, int) else 0
-
-
-def _amount_of(read: LocalOperation) -> int:
-    return read.result if isinstance(read.result, int) else 0

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from ...histories.values import Value
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
@@ -28,27 +28,17 @@ class OfReads:
     def check(self, execution: Execution, /) -> Verdict:
         """The verdict; the first refutation refutes, then the first doubt leaves it open."""
         method = "each read against the updates that it saw"
+        about: dict[str, Any] = {"checker": self.name, "method": method, "operations": len(execution.operations)}
         reads = list(self.reads(execution))
         evidence = {"steps": len(execution.operations), "reads": len(reads)}
         doubt = self.doubt(execution)
         for finding in self._findings(execution, () if doubt else reads):
-            match finding:
-                case Anomaly() as anomaly:
-                    return Refuted(
-                        anomaly,
-                        checker=self.name,
-                        method=method,
-                        operations=len(execution.operations),
-                        evidence=evidence,
-                    )
-                case str(reason):
-                    doubt = doubt or reason
+            if isinstance(finding, Anomaly):
+                return Refuted(finding, evidence=evidence, **about)
+            doubt = doubt or finding or ""
         if doubt or not reads:
-            reason = doubt or "there is no read"
-            return Undecided(
-                reason, is_vacuous=not reads, checker=self.name, method=method, operations=len(execution.operations)
-            )
-        return Upheld(checker=self.name, method=method, operations=len(execution.operations), evidence=evidence)
+            return Undecided(doubt or "there is no read", is_vacuous=not reads, **about)
+        return Upheld(evidence=evidence, **about)
 
     def _findings(self, execution: Execution, reads: Iterable[LocalOperation]) -> Iterator[Objection]:
         for read in reads:

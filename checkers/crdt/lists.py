@@ -12,11 +12,11 @@ from collections import deque
 from collections.abc import Container, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
-from typing import Any, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from ...histories.values import Value, identity, to_json
 from ..graphs import Edge, anomaly_graph, topological
-from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, Objection, Refuted, Undecided, Verdict, finding_of
 from .execution import Execution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
 from .places import Before, GaveUp, Place, fewest, order_of
@@ -76,12 +76,12 @@ class StrongList(OfReads):
             except GaveUp:
                 return Undecided(
                     "there are too many orders of the elements to try whether one suits all insertions",
-                    **_about(verdict),
+                    **finding_of(verdict),
                 )
             if order is None:
                 found = _contradiction(fewest([*before, *places]), execution)
         if found is not None:
-            return Refuted(found, **_about(verdict))
+            return Refuted(found, **finding_of(verdict))
         return replace(verdict, witness=order)
 
     def look(self, execution: Execution, read: LocalOperation) -> Objection:
@@ -170,15 +170,6 @@ def _misplaced(placed: _Placed) -> Anomaly | None:
     told = f"So {to_json(insertion.argument)} has to stand {where}, and it stands at {elements.index(element)}"
     seen = () if after.id == insertion.id else (f"{after} saw that, and all that it had seen, and no more",)
     return _wrong("misplaced-element", insertion, *seen, told)
-
-
-def _about(verdict: Upheld) -> dict[str, Any]:
-    return {
-        "checker": verdict.checker,
-        "method": verdict.method,
-        "operations": verdict.operations,
-        "evidence": verdict.evidence,
-    }
 
 
 def _wrong(kind: str, read: LocalOperation, *lines: str) -> Anomaly:

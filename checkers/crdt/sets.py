@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from ...histories.values import identity, to_json
+from ..grouping import grouped
 from ..verdict import Anomaly, Objection
 from .execution import Execution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
@@ -139,10 +140,7 @@ class TwoPhase(OfSets):
 
 
 def _by_element(updates: Iterable[LocalOperation]) -> Mapping[Hashable, list[LocalOperation]]:
-    found: dict[Hashable, list[LocalOperation]] = {}
-    for update in updates:
-        found.setdefault(_element(update), []).append(update)
-    return found
+    return grouped(updates, _element)
 
 
 def _element(update: LocalOperation) -> Hashable:

@@ -9,8 +9,9 @@ from typing import ClassVar, Final
 
 from ...histories.event import Kind, Operation
 from ...histories.history import History
+from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, by_key, integer, moments, place_of, result_of
+from .invariant import Invariant, Look, integer, moments, place_of, result_of
 
 # --- sets of integers as ranges: the sums that some of several numbers can make
 

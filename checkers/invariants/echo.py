@@ -23,11 +23,8 @@ class Echo(Invariant):
     name: ClassVar[str] = "echo"
     rule: ClassVar[str] = "An echo repeats what it was told."
     judges: ClassVar[str] = "answered echo"
-
-    @property
-    def needs_real_time(self) -> bool:
-        """It does not: each answer is about its own request."""
-        return False
+    needs_real_time = False
+    """Each answer is about its own request."""
 
     def look(self, history: History) -> Look:
         """What one pass over the history finds."""

@@ -12,8 +12,9 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ...specs.objects.grow_only_map import entry
+from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, by_key, named
+from .invariant import Invariant, Look, named
 
 
 class _Step(NamedTuple):

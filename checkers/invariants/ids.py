@@ -10,8 +10,9 @@ from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ...histories.words import render_event
+from ..grouping import by_key, by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, answered, by_key, by_session, quote, result_of, with_largest_before
+from .invariant import Invariant, Look, answered, quote, result_of, with_largest_before
 
 FAULTS_MAX: Final = 6
 """A story names no more faults than this."""

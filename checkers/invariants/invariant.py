@@ -7,7 +7,7 @@ after its invocation, or never; a failed one has not. A checker refutes only wha
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Final
 
@@ -16,7 +16,7 @@ from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..minimal import minimal_history, with_the_world
-from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from ..verdict import Anomaly, Undecided, Verdict, conclude
 
 REDUCED_MAX: Final = 200
 """The history of an anomaly of more operations is not made minimal: that takes time in their square.
@@ -83,12 +83,9 @@ class Invariant(ABC):
             "evidence": {"judged": look.judged, **look.evidence},
             "notes": (*history.remarks, *look.notes),
         }
-        if look.anomaly is not None:
-            return Refuted(self._minimal(history, look.anomaly), **about)
-        if look.doubt or not look.judged:
-            reason = look.doubt or f"nothing was proven: the history has no {self.judges}"
-            return Undecided(reason, is_vacuous=not look.doubt, **about)
-        return Upheld(**about)
+        anomaly = None if look.anomaly is None else self._minimal(history, look.anomaly)
+        vacuous = "" if look.judged else f"nothing was proven: the history has no {self.judges}"
+        return conclude(anomaly, doubt=look.doubt, vacuous=vacuous, **about)
 
     @abstractmethod
     def look(self, history: History) -> Look:
@@ -157,22 +154,6 @@ def quote(operation: Operation) -> str:
     """An operation with the events that it is made of, so that a reader sees what came first."""
     until = f" to {operation.completion}" if operation.completion is not None else ""
     return f"event{'s' if until else ''} {operation.invocation}{until}, {operation}"
-
-
-def by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
-    """The operations on each object, in the order in which they began."""
-    found: dict[Hashable, list[Operation]] = {}
-    for operation in operations:
-        found.setdefault(identity(operation.key), []).append(operation)
-    return found
-
-
-def by_session(operations: Iterable[Operation]) -> Sequence[list[Operation]]:
-    """The operations of each session, in the order in which they began."""
-    found: dict[Hashable, list[Operation]] = {}
-    for operation in operations:
-        found.setdefault(identity(operation.session), []).append(operation)
-    return tuple(found.values())
 
 
 def named(history: History, actions: Collection[str]) -> list[Operation]:

@@ -68,11 +68,8 @@ class LongFork(Invariant):
     name: ClassVar[str] = "long-fork"
     rule: ClassVar[str] = "All observers see two writes in the same order."
     judges: ClassVar[str] = "two reads of the same two keys"
-
-    @property
-    def needs_real_time(self) -> bool:
-        """It does not: each rule is about what was seen, in whatever order."""
-        return False
+    needs_real_time = False
+    """Each rule is about what was seen, in whatever order."""
 
     def look(self, history: History) -> Look:
         """What one pass over the history finds."""

@@ -9,8 +9,9 @@ from typing import Any, ClassVar, NamedTuple
 from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, to_json
+from ..grouping import by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, answered, by_session, quote, result_of, with_largest_before
+from .invariant import Invariant, Look, answered, quote, result_of, with_largest_before
 
 
 class _Seen(NamedTuple):

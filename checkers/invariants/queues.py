@@ -11,8 +11,9 @@ from typing import ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
+from ..grouping import by_key, by_session, element_of
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, by_key, by_session, ended, malformed, moments, place_of, refused, result_of
+from .invariant import Invariant, Look, ended, malformed, moments, place_of, refused, result_of
 
 
 class _Taken(NamedTuple):
@@ -51,11 +52,7 @@ class _OfQueues(Invariant):
         """Who asked to put in what these operations took out."""
         takes = [each for each in operations if each.action in {self.dequeue, self.drain}]
         taken = {(identity(each.key), identity(element)) for each in takes for element in self._elements(each, history)}
-        return [
-            each
-            for each in history.operations
-            if each.action == self.enqueue and (identity(each.key), identity(each.argument)) in taken
-        ]
+        return [each for each in history.operations if each.action == self.enqueue and element_of(each) in taken]
 
     def _elements(self, operation: Operation, history: History) -> Sequence[Value]:
         if operation.outcome is not Kind.OK:
@@ -244,13 +241,11 @@ def _counted(
     acknowledged = Counter(identity(each.argument) for each in put if each.outcome is Kind.OK)
     out = Counter(identity(each.element) for each in taken)
     return Counter(
-        {
-            "acknowledged": acknowledged.total(),
-            "taken": out.total(),
-            "duplicated": (out - attempts).total(),
-            "recovered": ((out & attempts) - acknowledged).total(),
-            "lost": missing,
-        }
+        acknowledged=acknowledged.total(),
+        taken=out.total(),
+        duplicated=(out - attempts).total(),
+        recovered=((out & attempts) - acknowledged).total(),
+        lost=missing,
     )
 
 

@@ -11,8 +11,9 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..convergence.collection import Read, elements_of, some
+from ..grouping import by_key, element_of, grouped
 from ..verdict import Anomaly
-from .invariant import QUOTED_MAX, Invariant, Look, answered, by_key, ended, moments, named, place_of, refused
+from .invariant import QUOTED_MAX, Invariant, Look, answered, ended, moments, named, place_of, refused
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,11 +48,7 @@ class OfSets(Invariant):
         shown = {
             (identity(each.key), element) for each in reads for element in map(identity, elements_of(each, history))
         }
-        return [
-            each
-            for each in history.operations
-            if each.action in self.adds and (identity(each.key), identity(each.argument)) in shown
-        ]
+        return [each for each in history.operations if each.action in self.adds and element_of(each) in shown]
 
     def _strange(self, mine: _Set, history: History) -> Anomaly | None:
         """A read of an element that, when the read ended, nobody may have added."""
@@ -230,9 +227,7 @@ def _counted(fates: Mapping[str, int], lags: Sequence[int]) -> dict[str, Any]:
 
 def _timelines(mine: _Set) -> Iterator[_Timeline]:
     """How each element that was added fared at each place."""
-    places: dict[str | None, list[Read]] = {}
-    for read in mine.reads:
-        places.setdefault(read.operation.node, []).append(read)
+    places = grouped(mine.reads, lambda read: read.operation.node)
     first_seen: dict[Hashable, Operation] = {}
     for read in sorted(mine.reads, key=lambda read: ended(read.operation)):
         for element in read.identities:

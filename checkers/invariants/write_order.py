@@ -39,7 +39,8 @@ class WriteOrder(OfSets):
             in_order = sorted(acknowledged.values(), key=ended)
             ends = [ended(write) for write in in_order]
             for read in mine.reads:
-                latest = max((began[each] for each in read.shown if each in began), key=_began, default=None)
+                writes = (began[each] for each in read.shown if each in began)
+                latest = max(writes, key=lambda write: write.began, default=None)
                 due = 0 if latest is None else bisect_left(ends, latest.began)
                 if latest is None or not due:
                     continue
@@ -66,7 +67,3 @@ def _acknowledged(writes: Sequence[Operation]) -> dict[Hashable, Operation]:
     for write in sorted((each for each in writes if each.outcome is Kind.OK), key=ended):
         first.setdefault(identity(write.argument), write)
     return first
-
-
-def _began(operation: Operation) -> int:
-    return operation.began

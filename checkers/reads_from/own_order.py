@@ -15,7 +15,7 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity
 from ..graphs import topological
-from ..verdict import Undecided, Upheld, Verdict
+from ..verdict import Undecided, Upheld, Verdict, finding_of
 
 
 def in_own_order(history: History, verdict: Verdict, check: Callable[[History], Verdict]) -> Verdict:
@@ -36,10 +36,7 @@ def in_own_order(history: History, verdict: Verdict, check: Callable[[History], 
         return again
     return Undecided(
         "the clocks may be so far apart that nobody can tell whether what each session did one after the other fits in",
-        **{
-            name: getattr(verdict, name)
-            for name in ("checker", "model", "consistency", "method", "operations", "notes")
-        },
+        **finding_of(verdict, evidence={}),
     )
 
 

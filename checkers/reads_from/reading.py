@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from dataclasses import fields, replace
+from dataclasses import replace
 from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
@@ -14,7 +14,7 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, to_json
 from ..graphs import Edge, anomaly_graph
-from ..verdict import Anomaly, Finding, Undecided, Upheld, Verdict, undecided_on
+from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_of, undecided_on
 from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, part_of
 
 Find: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
@@ -249,5 +249,4 @@ def why_nothing_is_proven(operations: Sequence[Operation]) -> str:
 
 def vacuous(upheld: Upheld, reason: str) -> Undecided:
     """What becomes of a verdict that could have been no other one."""
-    told = {each.name: getattr(upheld, each.name) for each in fields(Finding)}
-    return Undecided(reason, is_vacuous=True, **told)
+    return Undecided(reason, is_vacuous=True, **finding_of(upheld))

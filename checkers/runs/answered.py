@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final, Literal, NamedTuple, TypeAlias
@@ -9,6 +10,7 @@ from typing import Any, Final, Literal, NamedTuple, TypeAlias
 from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ..grouping import grouped
 from .timeline import FOR_EVER, Partition, Span, Timeline, named_by
 
 Fate: TypeAlias = Literal["answered", "late", "refused", "unanswered", "given-up", "not-due", "down", "cut-off"]
@@ -92,17 +94,13 @@ class Answered:
     @property
     def rows(self) -> tuple[Row, ...]:
         """Outside of partitions first, then partition by partition, side by side."""
-        groups: dict[tuple[int, tuple[str, ...]], list[Request]] = {}
-        for request in self.requests:
-            groups.setdefault((-1 if request.cut is None else request.cut, request.side), []).append(request)
+        groups = grouped(self.requests, lambda request: (-1 if request.cut is None else request.cut, request.side))
         return tuple(self._row(groups[place]) for place in sorted(groups))
 
     def _row(self, requests: Sequence[Request]) -> Row:
         first = requests[0]
         cut = None if first.cut is None else self.cuts[first.cut]
-        fates: dict[Fate, int] = {}
-        for request in requests:
-            fates[request.fate] = fates.get(request.fate, 0) + 1
+        fates = Counter(request.fate for request in requests)
         waits = sorted(request.waited_ns for request in requests if request.fate == "answered")
         return Row(
             cut=first.cut,

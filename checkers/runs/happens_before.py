@@ -105,7 +105,7 @@ class HappensBefore:
 
     def post_of(self, note: Note) -> Post | None:
         """The post of the message that a note is about; None when nobody has posted it."""
-        return self._found.get(identity(note.fact("message")))
+        return self.find(note.fact("message"))
 
     def find(self, message: Value) -> Post | None:
         """The post of a message."""

@@ -13,6 +13,14 @@ PLACES: Final = {(kind, name): place for kind, names in FACTS.items() for place,
 """Where each fact of a kind of note stands."""
 
 
+IN_ORDER: Final = "Note the facts in the order in which `histories.trace.FACTS` names them"
+
+
+def malformed_note(note: Note, fact: str, problem: str, hint: str = IN_ORDER) -> MalformedHistory:
+    """The error about a fact that is not what it has to be."""
+    return MalformedHistory(f"in the note '{note}' the {fact} {problem}", field=fact, hint=hint)
+
+
 def number(note: Note, name: str) -> int:
     """The fact of that name, which is an integer.
 
@@ -22,11 +30,7 @@ def number(note: Note, name: str) -> int:
     place = PLACES[note.kind, name]
     found = note.facts[place] if place < len(note.facts) else None
     if type(found) is not int:
-        raise MalformedHistory(
-            f"in the note '{note}' the {name} is no integer",
-            field=name,
-            hint="Note the facts in the order in which `histories.trace.FACTS` names them",
-        )
+        raise malformed_note(note, name, "is no integer")
     return found
 
 
@@ -58,8 +62,5 @@ def merged_updates(note: Note) -> tuple[Value, ...]:
     updates = note.fact("updates")
     if isinstance(updates, tuple):
         return updates
-    raise MalformedHistory(
-        f"in the note '{note}' the updates are no array",
-        field="updates",
-        hint="Note the ids of all updates that the state has taken in, as an array",
-    )
+    hint = "Note the ids of all updates that the state has taken in, as an array"
+    raise malformed_note(note, "updates", "are no array", hint)

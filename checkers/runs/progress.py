@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
 from typing import ClassVar, NamedTuple
 
 from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ..verdict import Undecided, Upheld, Verdict
-from .deadline import METHOD, Bound, Timely, nanoseconds
+from .deadline import METHOD, Timely, nanoseconds
 from .notes import milliseconds
 from .timeline import FOR_EVER, Timeline, is_during
 
@@ -24,6 +25,7 @@ class Outage(NamedTuple):
     recovered: Operation | None
 
 
+@dataclass(frozen=True, kw_only=True)
 class Progress(Timely):
     """Operations invoked after the heal complete within the bound.
 
@@ -39,15 +41,7 @@ class Progress(Timely):
 
     name: ClassVar[str] = "progress"
 
-    def __init__(
-        self,
-        *,
-        bound: Bound,
-        period: Bound | None = None,
-        counts: Callable[[Operation, Evidence], bool] = _everyone,
-    ) -> None:
-        super().__init__(bound=bound, period=period)
-        self.counts = counts
+    counts: Callable[[Operation, Evidence], bool] = _everyone
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Upheld, or Refuted as late or stuck; Undecided where the run does not tell."""
@@ -88,14 +82,14 @@ class Progress(Timely):
         first = outage.failed[0]
         deadline = self.deadline(evidence, _begin_ns(first))
         if outage.recovered is None:
-            return deadline.missing("an answer", checker=self.name, operations=(first,))
+            return deadline.missing("an answer", operations=(first,))
         shown = tuple(dict.fromkeys((first, outage.failed[-1], outage.recovered)))
         story = (
             deadline.allowance("an answer"),
             "It came too late:",
             *(f"  {_timed(operation)}" for operation in shown),
         )
-        return deadline.refuted("late", story, checker=self.name, operations=shown)
+        return deadline.refuted("late", story, operations=shown)
 
 
 def _outages(owed: Iterable[Operation]) -> Iterator[Outage]:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
-from dataclasses import dataclass, field
 from itertools import combinations, pairwise
+from typing import TypeAlias
 
 from ...histories.trace import Note, Trace
 from ...histories.values import identity
@@ -12,13 +12,8 @@ from ..causality.tell import at, name, tell
 from ..runs.happens_before import HappensBefore, Post
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
-
-@dataclass
-class Showing:
-    """What a node showed: the first note of each message, in order."""
-
-    node: str
-    notes: dict[Hashable, Note] = field(default_factory=dict)
+Showing: TypeAlias = dict[Hashable, Note]
+"""What a node showed: the first note of each message, in order."""
 
 
 class OneOrder:
@@ -32,7 +27,7 @@ class OneOrder:
             return Undecided(reason=f"not applicable: {why}", checker="one-order")
         compared = 0
         for here, there in combinations(_showings(trace), 2):
-            common = [note for key, note in here.notes.items() if key in there.notes]
+            common = [note for key, note in here.items() if key in there]
             compared += len(common)
             swapped = _swapped(common, there, order)
             if swapped is not None:
@@ -46,7 +41,7 @@ class OneOrder:
     @staticmethod
     def _refuted(order: HappensBefore, here: Showing, there: Showing, first: Post, second: Post) -> Refuted:
         shown = [
-            showing.notes[identity(post.message)]
+            showing[identity(post.message)]
             for showing, posts in ((here, (first, second)), (there, (second, first)))
             for post in posts
         ]
@@ -75,14 +70,13 @@ def _showings(trace: Trace) -> list[Showing]:
     """What each node showed."""
     found: dict[str, Showing] = {}
     for note in trace.of_kind("shown"):
-        showing = found.setdefault(note.node, Showing(note.node))
-        showing.notes.setdefault(identity(note.fact("message")), note)
+        found.setdefault(note.node, {}).setdefault(identity(note.fact("message")), note)
     return list(found.values())
 
 
 def _swapped(common: Sequence[Note], there: Showing, order: HappensBefore) -> tuple[Post, Post] | None:
     """Two concurrent messages that are shown here in this order, and there in the other."""
-    place = {key: number for number, key in enumerate(there.notes)}
+    place = {key: number for number, key in enumerate(there)}
     places = [place[identity(note.fact("message"))] for note in common]
     if all(before < after for before, after in pairwise(places)):
         return None

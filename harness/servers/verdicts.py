@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import fields, replace
+from dataclasses import replace
 from typing import Any
 
 import msgspec
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
-from ...checkers.verdict import Finding, Refuted, Undecided, Upheld, Verdict, describe
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_of
 from ...histories.codecs import trace
 from ...histories.files import read_history
 from ...histories.trace import Trace
@@ -85,8 +85,7 @@ def _doubted(verdict: Verdict, why: str) -> Verdict:
     """Undecided in the place of upheld."""
     if not isinstance(verdict, Upheld):
         return verdict
-    about = {each.name: getattr(verdict, each.name) for each in fields(Finding)}
-    return Undecided(f"nothing was wrong, but {why}", **about)
+    return Undecided(f"nothing was wrong, but {why}", **finding_of(verdict))
 
 
 def _why_in_vain(kind: str) -> str:

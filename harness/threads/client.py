@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 from ...checkers.assess import assess
-from ...checkers.verdict import Undecided, Verdict
+from ...checkers.verdict import Undecided, Verdict, finding_of
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, PHASES, Event, Kind
 from ...histories.files import read_history
@@ -125,14 +125,8 @@ def weighed(verdict: Verdict, history: History, answers: Collection[str], *, rea
     successes = _Successes(history[0].time or 0, ended)
     reason = _why_nothing(answers, ended, reads=reads)
     if reason:
-        verdict = Undecided(
-            f"nothing was proven: {reason}",
-            is_vacuous=True,
-            checker=verdict.checker,
-            model=verdict.model,
-            method=verdict.method,
-            operations=verdict.operations,
-        )
+        about = finding_of(verdict, consistency="", evidence={}, notes=())
+        verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **about)
     if isinstance(verdict, Undecided) and verdict.is_vacuous:
         error = next((event.error for event in ended if event.error is not None), None)
         verdict = replace(verdict, reason=verdict.reason + (f"; the first error: {error}" if error else ""))

@@ -126,10 +126,10 @@ class EndsAsPrimary(Timely):
         for node, state in states.items():
             if identity(state.note.fact("digest")) != identity(goal.note.fact("digest")):
                 what = f"the state of {primary}, the primary, at {node}"
-                return deadline.missing(what, checker=self.name, facts=(goal.note, state.note))
+                return deadline.missing(what, facts=(goal.note, state.note))
         last = max(states.values(), key=lambda state: state.since_ns)
         what = f"the state of {primary}, the primary, at {last.note.node}"
-        return deadline.verdict(what, last.since_ns, checker=self.name, facts=(goal.note, last.note))
+        return deadline.verdict(what, last.since_ns, facts=(goal.note, last.note))
 
 
 def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, Mapping[str, _State]]:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any, ClassVar
 
+from ....checkers.grouping import by_session
 from ....checkers.runs.deadline import Bound, nanoseconds
 from ....checkers.runs.monitor import SafetyProperty
 from ....checkers.runs.notes import milliseconds, quote, tell
@@ -41,8 +42,7 @@ class AnswersWithoutPrimary:
         for operation, crash in self._owed(evidence, bound_ns):
             waited_ns = min(operation.completed_ns or until_ns, until_ns) - (operation.invoked_ns or 0)
             is_answered = operation.outcome is Kind.OK and waited_ns <= bound_ns
-            if is_answered or operation.outcome is Kind.FAIL or waited_ns >= bound_ns:
-                judged += 1
+            judged += is_answered
             if not is_answered and (operation.outcome is Kind.FAIL or waited_ns >= bound_ns):
                 began, waited = milliseconds(operation.invoked_ns or 0), milliseconds(waited_ns)
                 story = (
@@ -119,10 +119,7 @@ class SearchMatchesGet:
 def _pairs(evidence: Evidence) -> Iterator[tuple[Operation, Operation]]:
     """Each search with the get before or after it, answered by one node that noted no change since the first began."""
     changes = _changes(evidence.trace)
-    sessions: dict[Any, list[Operation]] = {}
-    for operation in evidence.history.operations:
-        sessions.setdefault(identity(operation.session), []).append(operation)
-    for mine in sessions.values():
+    for mine in by_session(evidence.history.operations):
         for one, other in pairwise(mine):
             times = changes.get(one.node or "", [])
             since, until = one.invoked_ns or 0, other.completed_ns or 0

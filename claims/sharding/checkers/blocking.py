@@ -63,8 +63,7 @@ class DecidesInTheEnd(Timely):
         since_ns = max(healed, longest.vote.time)
         deadline = self.deadline(evidence, since_ns)
         what = f"a decision on {longest.vote.fact('transaction')} at {longest.vote.node}"
-        happened_ns = longest.known_ns if longest.conclusion else None
-        return deadline.verdict(what, happened_ns, checker=self.name, facts=tuple(filter(None, longest)))
+        return deadline.noted(what, longest.conclusion, longest.vote)
 
 
 class DecidesWithoutCoordinator:

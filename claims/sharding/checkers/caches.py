@@ -9,12 +9,12 @@ from typing import Any, Final
 from ....checkers.runs.monitor import SafetyProperty
 from ....checkers.runs.notes import milliseconds, tell
 from ....checkers.runs.timeline import Timeline
-from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....histories.history import History
 from ....histories.trace import LIFECYCLE, Note
-from ....histories.values import Value, identity, to_json
+from ....histories.values import identity, to_json
 
 SETS: Final = frozenset({"set", "put", "write"})
 GETS: Final = frozenset({"get", "read"})
@@ -47,9 +47,8 @@ class Expires:
                 age = 0 if read is None else operation.invoked_ns - (read.completed_ns or 0)
                 if read is not None and age > self.ttl_ns:
                     return Refuted(self._expired(read, operation, age), checker="expires", operations=late)
-        if not late:
-            return Undecided("nobody asked for a value that had expired", is_vacuous=True, checker="expires")
-        return Upheld(checker="expires", operations=late)
+        vacuous = "" if late else "nobody asked for a value that had expired"
+        return conclude(vacuous=vacuous, checker="expires", operations=late)
 
     def _expired(self, read: Operation, get: Operation, age_ns: int) -> Anomaly:
         story = (
@@ -181,9 +180,9 @@ class WithinCapacity(CacheProperty):
     name = "within-capacity"
     looks_at = ("cached",)
 
-    def __init__(self, *, capacity: int, nodes: Sequence[str] = ()) -> None:
+    def __init__(self, *, capacity: int) -> None:
         self._capacity = capacity
-        super().__init__(nodes=nodes)
+        super().__init__()
 
     def look(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
         """Count what is there when an entry comes."""
@@ -198,5 +197,4 @@ class WithinCapacity(CacheProperty):
 
 
 def _key(note: Note) -> str:
-    key: Value | Any = note.fact("key")
-    return to_json(key)
+    return to_json(note.fact("key"))

@@ -6,8 +6,6 @@ The properties AC1 to AC4 of Bernstein, Hadzilacos and Goodman, "Concurrency Con
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from ....checkers.runs.monitor import SafetyProperty
 from ....checkers.runs.notes import milliseconds, tell
 from ....checkers.verdict import Anomaly
@@ -114,9 +112,9 @@ class CommitsIfAllAgree(SafetyProperty):
     looks_at = ("enlisted", "prepared", "concluded")
     heeds = frozenset({*looks_at, "crash"})
 
-    def __init__(self, *, patience_ns: int, nodes: Sequence[str] = ()) -> None:
+    def __init__(self, *, patience_ns: int) -> None:
         self._patience_ns = patience_ns
-        super().__init__(nodes=nodes)
+        super().__init__()
 
     def _begin(self) -> None:
         self._asked: dict[Value, Note] = {}

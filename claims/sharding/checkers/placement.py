@@ -10,7 +10,7 @@ from ....checkers.runs.deadline import Bound, nanoseconds
 from ....checkers.runs.monitor import SafetyProperty
 from ....checkers.runs.notes import milliseconds, number, quote, tell
 from ....checkers.runs.timeline import Timeline, is_during
-from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from ....checkers.verdict import Anomaly, Refuted, Upheld, Verdict, conclude
 from ....histories.event import Operation
 from ....histories.evidence import Evidence
 from ....histories.history import History
@@ -119,9 +119,7 @@ class AnsweredDuringMigration:
             is_excused = any(is_during(operation, down[node]) for node in migration.givers)
             if is_late and migration.until_ns >= due_ns and not is_excused:
                 return Refuted(self._blocked(migration, operation, bound_ns), **about)
-        if not asked:
-            return Undecided("nothing to judge: nobody asked for a key that was moving", is_vacuous=True, **about)
-        return Upheld(**about)
+        return conclude(vacuous="" if asked else "nothing to judge: nobody asked for a key that was moving", **about)
 
     @staticmethod
     def _blocked(migration: Migration, operation: Operation, bound_ns: int) -> Anomaly:
