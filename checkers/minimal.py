@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
 from itertools import pairwise
 from typing import TypeVar
 
@@ -10,6 +10,7 @@ from ..histories.event import Operation
 from ..histories.history import History
 
 T = TypeVar("T")
+P = TypeVar("P")
 
 
 def minimal_history(
@@ -47,14 +48,43 @@ def minimal_history(
 
 def without_chunks(rest: Sequence[T], size: int, will_do: Callable[[Sequence[T]], bool]) -> list[T]:
     """Leave out every run of `size` operations that can be, from the front."""
-    left, at = list(rest), 0
-    while at < len(left):
-        shorter = left[:at] + left[at + size :]
-        if will_do(shorter):
-            left = shorter
+    return list(followed(_without_each_chunk(tuple(rest), size, list), will_do))
+
+
+def ddmin(items: Sequence[T], proposal: Callable[[tuple[T, ...]], P]) -> Generator[P, bool, tuple[T, ...]]:
+    """A shortest sub-sequence of which no single item can be left out: all are left out first, then halves, and so on.
+
+    It yields a proposal for each shorter one, and is sent whether that will do.
+    """
+    kept, size = tuple(items), len(items)
+    while size >= 1:
+        kept = yield from _without_each_chunk(kept, size, proposal)
+        size = min(size // 2, len(kept))
+    return kept
+
+
+def _without_each_chunk(
+    kept: tuple[T, ...], size: int, proposal: Callable[[tuple[T, ...]], P]
+) -> Generator[P, bool, tuple[T, ...]]:
+    at = 0
+    while at < len(kept):
+        rest = kept[:at] + kept[at + size :]
+        if (yield proposal(rest)):
+            kept = rest
         else:
             at += size
-    return left
+    return kept
+
+
+def followed(proposals: Generator[P, bool, T], will_do: Callable[[P], bool]) -> T:
+    """What is kept in the end, when each proposal is tried."""
+    try:
+        proposal = next(proposals)
+        while True:
+            proposal = proposals.send(will_do(proposal))
+    except StopIteration as end:
+        kept: T = end.value
+        return kept
 
 
 def _bounds(size: int, parts: int) -> Sequence[tuple[int, int]]:

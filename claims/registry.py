@@ -13,7 +13,7 @@ from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
 from typing import Final
 
-from ..harness.modules import as_typed, import_origin, is_module, origin_of_file
+from ..harness.modules import as_typed, import_plugin, is_module, origin_of_file
 from ..harness.system import AS_STATED, System
 from ..histories.errors import UsageError, no_such
 from .cap.classes import class_claims
@@ -228,12 +228,7 @@ def load(origin: str) -> Module:
     Raises:
         UsageError: it cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
-    try:
-        module = import_origin(origin)
-    except UsageError:
-        raise
-    except Exception as error:  # a plug-in may raise anything
-        raise UsageError(f"{as_typed(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
+    module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
         raise UsageError(f"{as_typed(origin)}: exports neither SYSTEM nor CLAIMS")

@@ -30,6 +30,16 @@ def import_origin(origin: str) -> ModuleType:
     return _import_file(Path(origin))
 
 
+def import_plugin(origin: str) -> ModuleType:
+    """`import_origin` of what a user has named: whatever goes wrong is a `UsageError`."""
+    try:
+        return import_origin(origin)
+    except UsageError:
+        raise
+    except Exception as error:  # a module may raise anything
+        raise UsageError(f"{as_typed(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
+
+
 def as_typed(path: Path | str) -> str:
     """A path as somebody would type it in this folder."""
     here = Path.cwd()

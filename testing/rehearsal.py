@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, Final, NamedTuple
 
 from ..harness.randomness import Luck, stream
@@ -92,7 +93,7 @@ class Rehearsal:
         self._nodes: dict[NodeId, Node] = {}
         self.steps: list[Step] = []
         for name in self._names:
-            self._perform(Choice(f"{name} starts", name, self._starter(name)), RecordingOutbox())
+            self._perform(Choice(f"{name} starts", name, partial(self._start, name)), RecordingOutbox())
 
     def go_on(self, number: int, *, cut_after: int | None = None) -> None:
         """One of the things that may come next happens; `cut_after` is the number of effects after which its node dies."""
@@ -103,47 +104,34 @@ class Rehearsal:
 
     def _choices(self) -> list[Choice]:
         deliveries = [
-            Choice(f"{receiver} gets {message} from {sender}", receiver, self._postman(at))
+            Choice(f"{receiver} gets {message} from {sender}", receiver, partial(self._deliver, at))
             for at, (sender, receiver, message) in enumerate(self._flying)
         ]
         timers = [
-            Choice(f"timer {name} of {node} runs out", node, self._alarm(node, name)) for node, name in self._timers
+            Choice(f"timer {name} of {node} runs out", node, partial(self._ring, node, name))
+            for node, name in self._timers
         ]
-        crashes = [Choice(f"{name} crashes and starts again", name, self._starter(name)) for name in self._names]
+        crashes = [Choice(f"{name} crashes and starts again", name, partial(self._start, name)) for name in self._names]
         return [*deliveries, *timers, *crashes]
 
-    def _postman(self, at: int) -> Callable[[RecordingOutbox], None]:
-        def deliver(out: RecordingOutbox) -> None:
-            sender, receiver, message = self._flying.pop(at)
-            self._nodes[receiver].on_message(sender, message, out)
+    def _deliver(self, at: int, out: RecordingOutbox) -> None:
 
-        return deliver
+        sender, receiver, message = self._flying.pop(at)
+        self._nodes[receiver].on_message(sender, message, out)
 
-    def _alarm(self, node: NodeId, name: str) -> Callable[[RecordingOutbox], None]:
-        def ring(out: RecordingOutbox) -> None:
-            del self._timers[node, name]
-            self._nodes[node].on_timer(name, out)
+    def _ring(self, node: NodeId, name: str, out: RecordingOutbox) -> None:
 
-        return ring
+        del self._timers[node, name]
+        self._nodes[node].on_timer(name, out)
 
-    def _starter(self, name: NodeId) -> Callable[[RecordingOutbox], None]:
-        def start(out: RecordingOutbox) -> None:
-            self._unsynced[name].clear()
-            self._timers = {timer: None for timer in self._timers if timer[0] != name}
-            luck = Luck(stream(len(self.steps), "rehearsal", name))
-            self._nodes[name] = self._factory(
-                Context(
-                    id=name,
-                    peers=self._names,
-                    clock=self._clock,
-                    dice=luck,
-                    stored=dict(self._disks[name]),
-                    settings=self._settings,
-                )
-            )
-            self._nodes[name].on_start(out)
+    def _start(self, name: NodeId, out: RecordingOutbox) -> None:
 
-        return start
+        self._unsynced[name].clear()
+        self._timers = {timer: None for timer in self._timers if timer[0] != name}
+        luck = Luck(stream(len(self.steps), "rehearsal", name))
+        context = Context(name, self._names, self._clock, luck, stored=dict(self._disks[name]), settings=self._settings)
+        self._nodes[name] = self._factory(context)
+        self._nodes[name].on_start(out)
 
     def _perform(self, choice: Choice, out: RecordingOutbox) -> None:
         choice.act(out)

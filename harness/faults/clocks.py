@@ -43,15 +43,8 @@ def _jump(storm: Storm, kind: str) -> Fault:
 def _draw_drift(storm: Storm) -> list[Fault]:
     faster = storm.draw.happens(1, 2)
     by = storm.draw.rate("0.0001", "0.5")
-    return [
-        Fault(
-            fault="clock-drift",
-            at_ns=storm.begin_ns(),
-            undo_after_ns=storm.lasts_ns(),
-            nodes=(storm.draw.choice(storm.names),),
-            rate=round(1 + by if faster else 1 - by, 6),
-        )
-    ]
+    drift = storm.for_a_while("clock-drift")
+    return [replace(drift, nodes=(storm.draw.choice(storm.names),), rate=round(1 + by if faster else 1 - by, 6))]
 
 
 KINDS: Final = (

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Final
 
 from msgspec.structs import replace
@@ -27,30 +26,15 @@ def _crash_at_a_write(storm: Storm, nodes: tuple[str, ...]) -> list[Fault]:
     return [Fault(fault="crash", on=on, undo_after_ns=storm.draw.logarithmic(1, 500) * MS)]
 
 
-def _draw_stopping(kind: str) -> Callable[[Storm], list[Fault]]:
+def _draw_stopping(storm: Storm, kind: str) -> list[Fault]:
     """Of a kind that stops a node until it ends."""
-
-    def draw(storm: Storm) -> list[Fault]:
-        at_ns, lasts_ns = storm.begin_ns(), storm.lasts_ns()
-        node = storm.one_or_leader()
-        rate = storm.draw.rate("0.02", "1") if kind == "fsync-error" else 0.0
-        if not storm.may_be_down(1, at_ns, at_ns + lasts_ns):
-            return []
-        return [Fault(fault=kind, at_ns=at_ns, undo_after_ns=lasts_ns, nodes=(node,), rate=rate)]
-
-    return draw
+    fault = replace(storm.for_a_while(kind), nodes=(storm.one_or_leader(),))
+    rate = storm.draw.rate("0.02", "1") if kind == "fsync-error" else 0.0
+    return [replace(fault, rate=rate)] if storm.bears(fault) else []
 
 
 def _draw_slow(storm: Storm) -> list[Fault]:
-    return [
-        Fault(
-            fault="disk-slow",
-            at_ns=storm.begin_ns(),
-            undo_after_ns=storm.lasts_ns(),
-            nodes=storm.some(),
-            amount_ns=storm.draw.logarithmic(1, 500) * MS,
-        )
-    ]
+    return [replace(storm.for_a_while("disk-slow"), nodes=storm.some(), amount_ns=storm.draw.logarithmic(1, 500) * MS)]
 
 
 def _draw_rot(storm: Storm) -> list[Fault]:
@@ -85,7 +69,7 @@ KINDS: Final = (
         "at that line",
         inverse="syncs succeed, and nodes that crashed so start again",
         reads=("nodes", "rate"),
-        draw=_draw_stopping("fsync-error"),
+        draw=lambda storm: _draw_stopping(storm, "fsync-error"),
         problem=needs_rate,
     ),
     FaultKind(
@@ -93,7 +77,7 @@ KINDS: Final = (
         does="the next `store` of these nodes crashes them at that line",
         inverse="there is room, and nodes that crashed so start again",
         reads=("nodes",),
-        draw=_draw_stopping("disk-full"),
+        draw=lambda storm: _draw_stopping(storm, "disk-full"),
     ),
     FaultKind(
         name="disk-slow",

@@ -41,9 +41,7 @@ def _no_rollback(fault: Fault) -> str:
 
 
 def _draw_join(storm: Storm) -> list[Fault]:
-    if not storm.bounds.is_operated:
-        return []
-    return [Fault(fault="join", at_ns=storm.begin_ns(), undo_after_ns=storm.lasts_ns(), joins=storm.newcomer())]
+    return [replace(storm.for_a_while("join"), joins=storm.newcomer())] if storm.bounds.is_operated else []
 
 
 def _draw_leave(storm: Storm) -> list[Fault]:

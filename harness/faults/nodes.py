@@ -29,9 +29,8 @@ def _draw_crash(storm: Storm) -> list[Fault]:
 
 
 def _within_budget(storm: Storm, nodes: tuple[str, ...], at_ns: int, lasts_ns: int) -> list[Fault]:
-    if not storm.may_be_down(len(nodes), at_ns, at_ns + lasts_ns):
-        return []
-    return [Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=nodes)]
+    crash = Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=nodes)
+    return [crash] if storm.bears(crash, len(nodes)) else []
 
 
 def _crash_on_event(storm: Storm) -> list[Fault]:
@@ -50,19 +49,11 @@ def _restart_ns(storm: Storm) -> int:
 
 
 def _draw_crash_loop(storm: Storm) -> list[Fault]:
-    at_ns, lasts_ns = storm.begin_ns(), storm.lasts_ns()
-    if not storm.may_be_down(1, at_ns, at_ns + lasts_ns):
+    fault = storm.for_a_while("crash-loop")
+    if not storm.bears(fault):
         return []
-    return [
-        Fault(
-            fault="crash-loop",
-            at_ns=at_ns,
-            undo_after_ns=lasts_ns,
-            nodes=(storm.one_or_leader(),),
-            amount_ns=storm.draw.logarithmic(5, 500) * MS,
-            count=storm.draw.between(2, 8) if storm.draw.happens(1, 2) else 0,
-        )
-    ]
+    fault = replace(fault, nodes=(storm.one_or_leader(),), amount_ns=storm.draw.logarithmic(5, 500) * MS)
+    return [replace(fault, count=storm.draw.between(2, 8) if storm.draw.happens(1, 2) else 0)]
 
 
 def _draw_pause(storm: Storm) -> list[Fault]:
@@ -71,7 +62,7 @@ def _draw_pause(storm: Storm) -> list[Fault]:
         node = "*" if draw.happens(1, 4) else draw.choice(storm.names)
         lasts_ns = draw.logarithmic(10, 2_000) * MS
         return [Fault(fault="pause", on=on, undo_after_ns=lasts_ns) for on in storm.series(node)]
-    pause = Fault(fault="pause", at_ns=storm.begin_ns(), undo_after_ns=storm.lasts_ns())
+    pause = storm.for_a_while("pause")
     if draw.happens(1, 4):
         many = draw.between(1, len(storm.names))
         return [replace(pause, nodes=in_order(draw.shuffled(storm.names)[:many]))]
@@ -79,15 +70,9 @@ def _draw_pause(storm: Storm) -> list[Fault]:
 
 
 def _draw_slow_node(storm: Storm) -> list[Fault]:
-    return [
-        Fault(
-            fault="slow-node",
-            at_ns=storm.begin_ns(),
-            undo_after_ns=storm.lasts_ns(),
-            nodes=() if storm.draw.happens(1, 4) else (storm.one_or_leader(),),
-            amount_ns=storm.draw.logarithmic(100, 30_000) * MS // 1_000,
-        )
-    ]
+    fault = storm.for_a_while("slow-node")
+    nodes = () if storm.draw.happens(1, 4) else (storm.one_or_leader(),)
+    return [replace(fault, nodes=nodes, amount_ns=storm.draw.logarithmic(100, 30_000) * MS // 1_000)]
 
 
 KINDS: Final = (

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from ...impl.node import MS
-from ..plan import LEADER, Occurrence
+from ..plan import LEADER, Fault, Occurrence
 from ..randomness import Luck
 
 EFFECTS: Final = ("store", "sync", "send", "message", "timer", "set_timer")
@@ -97,6 +97,15 @@ class Storm:
     def lasts_ns(self) -> int:
         """A third of the tempo of this storm to three times that; what reaches beyond the heal ends there."""
         return self.draw.logarithmic(self.tempo_ms // 3, 3 * self.tempo_ms) * MS
+
+    def for_a_while(self, kind: str) -> Fault:
+        """A fault that begins at some time, and lasts for some time."""
+        return Fault(fault=kind, at_ns=self.begin_ns(), undo_after_ns=self.lasts_ns())
+
+    def bears(self, fault: Fault, many: int = 1) -> bool:
+        """`may_be_down`, for as long as such a fault lasts."""
+        at_ns = fault.at_ns or 0
+        return self.may_be_down(many, at_ns, at_ns + (fault.undo_after_ns or 0))
 
     def some(self) -> tuple[str, ...]:
         """All nodes (named by nobody), or one."""

@@ -41,26 +41,17 @@ class MaelstromWorkload:
     timeout_ns: int = 5 * SECOND
 
 
+_converging: Final = partial(MaelstromWorkload, final=operations.final_read, converges=True)
+
+
 def _set(add: str, element: str, elements: str) -> MaelstromWorkload:
     client = partial(PlainClient, {add: element}, {"read": (elements, list)})
-    return MaelstromWorkload(
-        partial(operations.elements, add),
-        client,
-        lambda history, _: spread(add, history),
-        operations.final_read,
-        converges=True,
-    )
+    return _converging(partial(operations.elements, add), client, lambda history, _: spread(add, history))
 
 
 def _counter(least: int) -> MaelstromWorkload:
     client = partial(PlainClient, {"add": "delta"}, {"read": ("value", int)})
-    return MaelstromWorkload(
-        partial(operations.deltas, least),
-        client,
-        lambda history, _: FinalSums().check(history),
-        operations.final_read,
-        converges=True,
-    )
+    return _converging(partial(operations.deltas, least), client, lambda history, _: FinalSums().check(history))
 
 
 def _transactions(write: str, model: str | None) -> MaelstromWorkload:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from ...histories.errors import UsageError
-from .processes import ProcessTree, last_words
+from .processes import ProcessTree, Supervised, last_words
 
 SETTINGS: Final = """\
 faults = {{fifo_path = {orders}, fifo_path_completed = {answers}}}
@@ -60,7 +60,9 @@ def lazy_disk(mount: Path, folder: Path, *, patience_s: float, is_shared: bool) 
         answers.readline()
 
     with pipes["orders"].open("r+b", buffering=0) as orders, pipes["answers"].open("r+b", buffering=0) as answers:
-        lazyfs = ProcessTree(command, folder, log, grace_s=0, afterwards=["fusermount3", "-uzq", str(mount)])
+        lazyfs = ProcessTree(
+            Supervised(command, folder, grace_s=0, afterwards=["fusermount3", "-uzq", str(mount)]), log
+        )
         try:
             deadline = time.monotonic() + patience_s
             while not mount.is_mount():

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import signal
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from .clocks import TIDY_UP, FakeClock
-from .processes import ProcessTree, last_words
+from .processes import ProcessTree, Supervised, last_words
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -67,15 +67,10 @@ class LiveNode:
         """Unless it runs, or a fault keeps it down."""
         if self._stops or self.is_running():
             return
-        self._tree = ProcessTree(
-            self.command,
-            self.server.folder,
-            self.server.log,
-            grace_s=self.grace_s,
-            user=self.user,
-            environment=self.clock.environment if self.clock else {},
-            afterwards=TIDY_UP if self.clock else (),
-        )
+        what = Supervised(self.command, self.server.folder, self.grace_s, user=self.user)
+        if self.clock:
+            what = replace(what, environment=self.clock.environment, afterwards=TIDY_UP)
+        self._tree = ProcessTree(what, self.server.log)
         if self._pauses:
             self.signal(signal.SIGSTOP)
 

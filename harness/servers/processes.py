@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Final
 
@@ -19,43 +20,37 @@ KILLED_S: Final = 30.0
 """A process that is still there so long after SIGKILL hangs in the kernel."""
 
 
-class ProcessTree:
-    """One start of a command.
+@dataclass(frozen=True)
+class Supervised:
+    """What a supervisor is to run.
 
-    Args:
+    Attributes:
         command: the program and its arguments.
         folder: where it runs.
-        log: the file to which all that it prints is added.
         grace_s: how long after SIGTERM it is killed.
         environment: beside that of this process.
         user: as whom it runs; "" for ourselves.
         afterwards: a command that tidies up after it, also when upheld is gone; `{pid}` is its first process.
+    """
+
+    command: Sequence[str]
+    folder: Path
+    grace_s: float
+    environment: Mapping[str, str] = field(default_factory=dict)
+    user: str = ""
+    afterwards: Sequence[str] = ()
+
+
+class ProcessTree:
+    """One start of a command; all that it prints is added to the log.
 
     Raises:
         UsageError: it cannot be started.
     """
 
-    def __init__(
-        self,
-        command: Sequence[str],
-        folder: Path,
-        log: Path,
-        *,
-        grace_s: float,
-        environment: Mapping[str, str] | None = None,
-        user: str = "",
-        afterwards: Sequence[str] = (),
-    ) -> None:
-        self._name, self._grace_s = command[0], grace_s
-        orders = {
-            "command": command,
-            "folder": str(folder),
-            "environment": environment or {},
-            "user": user,
-            "grace_s": grace_s,
-            "afterwards": afterwards,
-            "parent": os.getpid(),
-        }
+    def __init__(self, what: Supervised, log: Path) -> None:
+        self._name, self._grace_s = what.command[0], what.grace_s
+        orders = {**asdict(what), "folder": str(what.folder), "parent": os.getpid()}
         with log.open("ab") as output:
             self._supervisor = subprocess.Popen(  # noqa: S603  # our own program
                 [sys.executable, "-P", Path(__file__).with_name("supervisor.py")],

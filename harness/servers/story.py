@@ -8,8 +8,8 @@ from typing import Final
 from ...checkers.verdict import Anomaly
 from ...histories.event import Kind, Operation
 from ...histories.values import to_json
-from ...impl.node import SECOND
 from ..plan import Fault
+from ..threads.client import in_seconds
 from .run import DoneFault
 
 LINES_MAX: Final = 10
@@ -42,7 +42,7 @@ def _in_time(operations: Sequence[Operation], faults: Sequence[DoneFault]) -> It
         lines.append((more[0].begin_ns, "; then ".join(dict.fromkeys(fault_in_words(done.fault) for done in more))))
     lines += [(_time_ns(each), _told_operation(each)) for each in operations]
     for time_ns, line in sorted(lines):
-        yield f"at {_seconds(time_ns)}: {line}"
+        yield f"at {in_seconds(time_ns)}: {line}"
 
 
 def _call(operation: Operation) -> str:
@@ -61,7 +61,9 @@ def _told_operation(operation: Operation) -> str:
 
 
 def _told_fault(done: DoneFault) -> str:
-    return fault_in_words(done.fault) + ("" if done.fault.fault == "clock-step" else f", until {_seconds(done.end_ns)}")
+    return fault_in_words(done.fault) + (
+        "" if done.fault.fault == "clock-step" else f", until {in_seconds(done.end_ns)}"
+    )
 
 
 def fault_in_words(fault: Fault) -> str:
@@ -70,11 +72,7 @@ def fault_in_words(fault: Fault) -> str:
     how = [
         "one way" if fault.one_way else "",
         "" if fault.mode == "drop" else fault.mode,
-        _seconds(fault.amount_ns) if fault.amount_ns else "",
+        in_seconds(fault.amount_ns) if fault.amount_ns else "",
         f"{fault.rate:.0%}" if fault.rate else "",
     ]
     return f"{fault.fault} {hit}" + (f" ({', '.join(filter(None, how))})" if any(how) else "")
-
-
-def _seconds(time_ns: int) -> str:
-    return f"{time_ns / SECOND:.3f} s"

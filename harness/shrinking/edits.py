@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any, Final, TypeVar
 
 from msgspec.structs import replace
 
+from ...impl.node import MS, SECOND
 from ..plan import Fault, Occurrence, Phases, Plan
 
 T = TypeVar("T")
 Rename = Callable[[str], str | None]
 """What a node is called from now on; None: it is gone. Other names (a client, the leader, "*") stay as they are."""
+
+
+UNITS_NS: Final = (SECOND, 100 * MS, 10 * MS, MS)
 
 
 def with_operations(plan: Plan, **changes: Callable[[Any], Any]) -> Plan:

@@ -10,16 +10,14 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
+from ...checkers.minimal import ddmin
 from ...histories.event import Event
 from ...histories.trace import LIFECYCLE, Note
-from ...impl.node import MS, SECOND
 from ..faults import FAULTS
 from ..plan import LEADER, Fault, Occurrence, Plan
-from .ddmin import ddmin
-from .edits import with_fault, with_faults
+from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, greedily
 
-UNITS_NS: Final = (SECOND, 100 * MS, 10 * MS, MS)
 ONE_OF: Final = {"crash-loop": "crash"}
 """By kind: the kind of which it is a series."""
 

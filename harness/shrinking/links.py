@@ -8,7 +8,7 @@ network have nothing left to do; then most fates can be left out. Each that stay
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import product
 from statistics import median_low
@@ -16,10 +16,11 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
+from ...checkers.minimal import ddmin
 from ...histories.trace import Trace
 from ...impl.node import MS
 from ..plan import Delay, Delivery, Link
-from .ddmin import ddmin
+from .edits import UNITS_NS
 from .failure import Failure, Proposals
 
 FATES_MAX: Final = 40
@@ -123,19 +124,11 @@ def _overrides(fates: Sequence[Fate], late_ns: int, which: int) -> dict[str, Del
 def rounder_fates(failure: Failure) -> Proposals:
     """Messages are late by whole seconds, or tenths, or hundredths, or milliseconds, all or each for itself."""
     plan = failure.plan
-    for unit_ns in (1_000 * MS, 100 * MS, 10 * MS, MS):
-        rounded = {name: _rounded(fate, unit_ns) for name, fate in plan.deliveries.items()}
-        if (yield replace(plan, deliveries=rounded)):
+    all_then_each = [list(plan.deliveries), *([name] for name in plan.deliveries)]
+    for names, unit_ns in product(all_then_each, UNITS_NS):
+        rounded = {name: _rounded(plan.deliveries[name], unit_ns) for name in names}
+        if (yield replace(plan, deliveries=plan.deliveries | rounded)):
             return
-    for rounder in _each_rounder(plan.deliveries):
-        if (yield replace(plan, deliveries=rounder)):
-            return
-
-
-def _each_rounder(deliveries: Mapping[str, Delivery]) -> Iterator[dict[str, Delivery]]:
-    for name, fate in deliveries.items():
-        for unit_ns in (1_000 * MS, 100 * MS, 10 * MS, MS):
-            yield {**deliveries, name: _rounded(fate, unit_ns)}
 
 
 def _rounded(fate: Delivery, unit_ns: int) -> Delivery:

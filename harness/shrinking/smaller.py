@@ -10,10 +10,10 @@ from typing import Final, TypeVar
 
 from msgspec.structs import astuple, replace
 
-from ...impl.node import MS, SECOND
+from ...checkers.minimal import ddmin
+from ...impl.node import MS
 from ..plan import Phases, Plan
-from .ddmin import ddmin
-from .edits import ended, moved, with_faults, with_operations, without_nodes
+from .edits import UNITS_NS, ended, moved, with_faults, with_operations, without_nodes
 from .failure import Failure, Proposals, greedily
 
 
@@ -158,7 +158,7 @@ def less_waiting(failure: Failure) -> Proposals:
 
 def rounder_times(failure: Failure) -> Proposals:
     """Operations and faults begin at whole seconds, or tenths, or hundredths, or milliseconds; the run is as long as it was."""
-    for unit_ns in (SECOND, 100 * MS, 10 * MS, MS):
+    for unit_ns in UNITS_NS:
         if (yield replace(moved(failure.plan, _rounded_up(unit_ns)), phases=failure.plan.phases)):
             return
 

@@ -7,9 +7,8 @@ from typing import Any, Final
 
 from ...histories.event import Kind
 from ...histories.values import Value, freeze
-from ...impl.node import Context, Invocation, Key, Message, NodeId, Outcome, Request
+from ...impl.node import Invocation, Key, Message, NodeId, Outcome, Request
 from ..plan import ClockSkew
-from ..randomness import Luck, stream
 from ..system import ClientFactory
 from .clock import NodeClock
 from .life import Life
@@ -99,15 +98,8 @@ class Session:
     def _next_client(self) -> ClientLife:
         self._lives += 1
         assert self._factory is not None, "a plan that needs an operator was let through"
-        kernel, life = self._kernel, ClientLife(self._network, self, self.address)
-        context = Context(
-            id=life.address,
-            peers=kernel.members,
-            clock=life.clock,
-            dice=Luck(stream(kernel.plan.seed, "dice", life.address)),
-            settings=kernel.settings,
-        )
-        life.code = self._factory(context)
+        life = ClientLife(self._network, self, self.address)
+        life.code = self._factory(self._kernel.context_of(life.address, life.clock))
         self._network.join(life)
         return life
 

@@ -18,7 +18,9 @@ from typing import Any, Final, TypeAlias
 from ...histories.history import HistoryBuilder
 from ...histories.trace import Note
 from ...histories.values import Value
+from ...impl.node import Clock, Context
 from ..plan import Plan
+from ..randomness import Luck, stream
 from ..system import Variant
 
 Watch: TypeAlias = Callable[[Note], bool]
@@ -107,13 +109,18 @@ class Kernel:
             self.stopped = True
             self.stop()
 
-    def transport(self, node: str, kind: str, facts: tuple[Value, ...]) -> None:
+    def transport(self, node: str, kind: str, *facts: Any) -> None:
         """Something that only a full trace holds; no watching checker sees it."""
         self.notes.append(Note(self.now, node, kind, facts))
 
     def fire(self, kind: str) -> None:
         """A fault of this kind has changed the fate of a message, a write, a clock reading or a node."""
         self.fired[kind] += 1
+
+    def context_of(self, address: str, clock: Clock) -> Context:
+        """What a client or a service begins with: neither has a disk."""
+        dice = Luck(stream(self.plan.seed, "dice", address))
+        return Context(id=address, peers=self.members, clock=clock, dice=dice, settings=self.settings)
 
     def find(self, who: str, error: Exception) -> str:
         """Code of a node or client has raised this, which is a finding; answers what and where, in a few words."""

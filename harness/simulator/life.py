@@ -168,7 +168,7 @@ class Life:
     def ring(self, name: str) -> None:
         """A timer has run out."""
         if self.kernel.full:
-            self.kernel.transport(self.address, "timer", (name,))
+            self.kernel.transport(self.address, "timer", name)
         try:
             self.code.on_timer(name, self)
         except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding

@@ -15,11 +15,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from heapq import heappush
 from operator import attrgetter
-from typing import Any
 
 import msgspec
 
-from ...histories.values import Value, freeze
+from ...histories.values import freeze
 from ...impl.node import Message
 from ..plan import Delivery, Link
 from ..randomness import delays, stream
@@ -146,7 +145,7 @@ class Network:
         if self.kernel.full:
             kind = message.__struct_config__.tag
             body = freeze(msgspec.to_builtins(message, enc_hook=dict))
-            self._tell(route.sender.address, "send", flight.message_id, route.receiver.address, kind, body)
+            self.kernel.transport(route.sender.address, "send", flight.message_id, route.receiver.address, kind, body)
         self.decide(flight)
 
     def decide(self, flight: InFlight) -> None:
@@ -214,15 +213,11 @@ class Network:
     def _arrived(self, flight: InFlight) -> None:
         if flight.receiver.alive:
             route, kind = flight.route, flight.message.__struct_config__.tag
-            self._tell(route.receiver.address, "deliver", flight.message_id, route.sender.address, kind)
+            self.kernel.transport(route.receiver.address, "deliver", flight.message_id, route.sender.address, kind)
         else:
             self._dropped(flight, "its receiver is dead")
 
     def _dropped(self, flight: InFlight, why: str) -> None:
         if self.kernel.full:
             route = flight.route
-            self._tell(route.sender.address, "drop", flight.message_id, route.receiver.address, why)
-
-    def _tell(self, address: str, kind: str, *facts: Any) -> None:
-        told: tuple[Value, ...] = facts
-        self.kernel.transport(address, kind, told)
+            self.kernel.transport(route.sender.address, "drop", flight.message_id, route.receiver.address, why)

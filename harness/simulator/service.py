@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from ...impl.node import Context
 from ..plan import ClockSkew
-from ..randomness import Luck, stream
 from ..system import NodeFactory
 from .clock import NodeClock
 from .kernel import Kernel
@@ -23,8 +21,7 @@ class ServiceLife(Life, Station):
         clock = NodeClock(lambda: kernel.now, ClockSkew(), kernel.fire)
         super().__init__(network, self, address, clock, partial(_failed, kernel, address))
         self.name, self.life = address, self
-        dice = Luck(stream(kernel.plan.seed, "dice", address))
-        self.code = factory(Context(id=address, peers=kernel.members, clock=clock, dice=dice, settings=kernel.settings))
+        self.code = factory(kernel.context_of(address, clock))
         kernel.at(kernel.now, self.start)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -122,7 +122,7 @@ def weighed(verdict: Verdict, history: History, answers: Collection[str], *, rea
         reads: whether some operations ask for more than an acknowledgement.
     """
     ended = [event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}]
-    successes = _Successes(history[0].time or 0, ended)
+
     reason = _why_nothing(answers, ended, reads=reads)
     if reason:
         about = finding_of(verdict, consistency="", evidence={}, notes=())
@@ -130,11 +130,7 @@ def weighed(verdict: Verdict, history: History, answers: Collection[str], *, rea
     if isinstance(verdict, Undecided) and verdict.is_vacuous:
         error = next((event.error for event in ended if event.error is not None), None)
         verdict = replace(verdict, reason=verdict.reason + (f"; the first error: {error}" if error else ""))
-    return replace(
-        verdict,
-        evidence={**verdict.evidence, **successes.evidence},
-        notes=(*verdict.notes, *successes.notes),
-    )
+    return _with_successes(verdict, history[0].time or 0, ended)
 
 
 def _why_nothing(answers: Collection[str], ended: Sequence[Event], *, reads: bool) -> str:
@@ -149,38 +145,26 @@ def _why_nothing(answers: Collection[str], ended: Sequence[Event], *, reads: boo
     return ""
 
 
-class _Successes:
-    """When operations succeeded.
-
-    Attributes:
-        evidence: counted, for programs.
-        notes: told, for people; of no success there is nothing to tell.
-    """
-
-    def __init__(self, begin_ns: int, ended: Sequence[Event]) -> None:
-        """Count them in each part of the run, and what was tried in vain after the last of them."""
-        times = [event.time or 0 for event in ended if event.kind is Kind.OK]
-        end_ns, last_ns = ended[-1].time or 0, max(times, default=begin_ns)
-        slice_ns = (end_ns - begin_ns) // SLICES + 1
-        counts = [0] * SLICES
-        for time_ns in times:
-            counts[(time_ns - begin_ns) // slice_ns] += 1
-        self.evidence = {"successes": counts, "slice_ns": slice_ns, "silent_ns": end_ns - last_ns}
-        self.notes: tuple[str, ...] = ()
-        if times:
-            in_vain = [event for event in ended if (event.time or 0) > last_ns]
-            self.notes = tuple(_told(counts, slice_ns, end_ns - last_ns, in_vain))
-
-
-def _told(counts: Sequence[int], slice_ns: int, silent_ns: int, in_vain: Sequence[Event]) -> Iterator[str]:
+def _with_successes(verdict: Verdict, begin_ns: int, ended: Sequence[Event]) -> Verdict:
+    """The verdict, and when operations succeeded: a system that fell silent was put to the test only until then."""
+    times = [event.time or 0 for event in ended if event.kind is Kind.OK]
+    end_ns, last_ns = ended[-1].time or 0, max(times, default=begin_ns)
+    slice_ns, silent_ns = (end_ns - begin_ns) // SLICES + 1, end_ns - last_ns
+    counts = [0] * SLICES
+    for time_ns in times:
+        counts[(time_ns - begin_ns) // slice_ns] += 1
     over_time = f"operations that succeeded in each tenth of the run: {' '.join(map(str, counts))}"
-    yield over_time + (f"; none in the last {_seconds(silent_ns)}" if silent_ns > slice_ns else "")
+    notes = [over_time + (f"; none in the last {in_seconds(silent_ns)}" if silent_ns > slice_ns else "")]
+    in_vain = [event for event in ended if (event.time or 0) > last_ns]
     if len(in_vain) > 1:
-        yield (
-            f"nothing succeeded in the last {_seconds(silent_ns)}, in which {len(in_vain)} operations were tried: "
+        notes.append(
+            f"nothing succeeded in the last {in_seconds(silent_ns)}, in which {len(in_vain)} operations were tried: "
             f"the verdict covers what came before; the first error then: {in_vain[0].error}"
         )
+    evidence = {**verdict.evidence, "successes": counts, "slice_ns": slice_ns, "silent_ns": silent_ns}
+    return replace(verdict, evidence=evidence, notes=(*verdict.notes, *(notes if times else ())))
 
 
-def _seconds(time_ns: int) -> str:
+def in_seconds(time_ns: int) -> str:
+    """`1.250 s`."""
     return f"{time_ns / 1_000_000_000:.3f} s"

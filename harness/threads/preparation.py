@@ -13,7 +13,7 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ...specs.model import Model, model_name
 from ...specs.objects import MODELS, model_named
-from ..modules import as_typed, import_origin, is_module, origin_of_file
+from ..modules import as_typed, import_plugin, is_module, origin_of_file
 from .execution import described
 from .locks import disguised, visibly
 from .plan import StressPlan
@@ -107,12 +107,7 @@ def fetch(source: str) -> Any:
     origin = origin_of_file(origin) or origin
     if not is_module(origin):
         raise UsageError(f"{source}: there is no module {origin}")
-    try:
-        found: Any = import_origin(origin)
-    except UsageError:
-        raise
-    except Exception as error:  # a module may raise anything
-        raise UsageError(f"{as_typed(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
+    found: Any = import_plugin(origin)
     for part in name.split("."):
         if not hasattr(found, part):
             own = [each for each, value in vars(found).items() if getattr(value, "__module__", None) == found.__name__]

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Generator, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import islice
-from typing import Final, TypeAlias, TypeVar
+from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from ..shrinking.ddmin import ddmin
+from ...checkers.minimal import ddmin, followed
 from .plan import StressPlan, Switch
 
-T = TypeVar("T")
 Fails: TypeAlias = Callable[[StressPlan], bool]
 Survey: TypeAlias = Callable[[StressPlan], Sequence[tuple[int, int]]]
 """Where threads could be switched, by operation and step, when nobody switches them."""
@@ -48,8 +47,8 @@ def _least(plan: StressPlan, fails: Fails) -> StressPlan:
     before = None
     while plan != before:
         before = plan
-        plan = only(plan, _follow(ddmin(range(len(plan.operations)), partial(only, plan)), fails))
-        plan = _switching(plan, _follow(ddmin(plan.switches, partial(_switching, plan)), fails))
+        plan = only(plan, followed(ddmin(range(len(plan.operations)), partial(only, plan)), fails))
+        plan = _switching(plan, followed(ddmin(plan.switches, partial(_switching, plan)), fails))
     return plan
 
 
@@ -94,14 +93,3 @@ def _renumbered(plan: StressPlan, fails: Fails) -> StressPlan:
         switches=tuple(replace(switch, to=number(switch.to)) for switch in plan.switches),
     )
     return renumbered if renumbered != plan and fails(renumbered) else plan
-
-
-def _follow(proposals: Generator[StressPlan, bool, tuple[T, ...]], fails: Fails) -> tuple[T, ...]:
-    """What is kept in the end, when each proposal is tried."""
-    try:
-        proposal = next(proposals)
-        while True:
-            proposal = proposals.send(fails(proposal))
-    except StopIteration as end:
-        kept: tuple[T, ...] = end.value
-        return kept

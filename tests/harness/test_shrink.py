@@ -11,11 +11,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from upheld.checkers.minimal import ddmin
 from upheld.checkers.verdict import Anomaly, Refuted, Verdict
 from upheld.harness.campaigns.minimising import Reproduction
 from upheld.harness.campaigns.run_group import Property, RunGroup
 from upheld.harness.plan import ClockSkew, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
-from upheld.harness.shrinking.ddmin import ddmin
 from upheld.harness.shrinking.failure import Failure
 from upheld.harness.shrinking.shrink import shrink
 from upheld.harness.simulator.run import Run

@@ -7,13 +7,14 @@ from typing import Final
 
 from ...plan import Fault
 from ..cluster import Action, Cluster
+from ..machine import Undo
 from ..routes import Rule
 from ..rules import Delaying, Duplication, HeavyTail, Jam, Loss, Partition, Slowdown
 from ..traffic import Bandwidth, QueueLimit, Reordering
 
 
-def _by(rule_of: Callable[[Fault], Rule]) -> Action:
-    return lambda cluster, fault: cluster.network.put_in_force(rule_of(fault))
+def _begin(cluster: Cluster, fault: Fault) -> Undo:
+    return cluster.network.put_in_force(RULES[fault.fault](cluster, fault))
 
 
 def _cut(cluster: Cluster, fault: Fault) -> Rule:
@@ -25,17 +26,14 @@ def _cut(cluster: Cluster, fault: Fault) -> Rule:
     return Partition(fault, cluster.machines)
 
 
-ACTIONS: Final[Mapping[str, Action]] = {
-    "loss": _by(Loss),
-    "duplication": _by(Duplication),
-    "delay": _by(Delaying),
-    "reordering": lambda cluster, fault: cluster.network.put_in_force(
-        Reordering(fault, cluster.kernel, cluster.network.deliver)
-    ),
-    "heavy-tail": _by(HeavyTail),
-    "bandwidth": lambda cluster, fault: cluster.network.put_in_force(
-        Bandwidth(fault, cluster.kernel, cluster.network.go_on)
-    ),
-    "queue": _by(QueueLimit),
-    "partition": lambda cluster, fault: cluster.network.put_in_force(_cut(cluster, fault)),
+RULES: Final[Mapping[str, Callable[[Cluster, Fault], Rule]]] = {
+    "loss": lambda _, fault: Loss(fault),
+    "duplication": lambda _, fault: Duplication(fault),
+    "delay": lambda _, fault: Delaying(fault),
+    "reordering": lambda cluster, fault: Reordering(fault, cluster.kernel, cluster.network.deliver),
+    "heavy-tail": lambda _, fault: HeavyTail(fault),
+    "bandwidth": lambda cluster, fault: Bandwidth(fault, cluster.kernel, cluster.network.go_on),
+    "queue": lambda _, fault: QueueLimit(fault),
+    "partition": _cut,
 }
+ACTIONS: Final[Mapping[str, Action]] = dict.fromkeys(RULES, _begin)
