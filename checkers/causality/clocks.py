@@ -11,7 +11,7 @@ import numpy.typing as npt
 from ...histories.errors import MalformedHistory
 from ...histories.trace import Trace
 from ...histories.values import to_json
-from ..runs.happens_before import HappensBefore, Post
+from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .tell import at, graph_of, tell, tell_path
 
@@ -52,7 +52,7 @@ class ClockCondition:
         return Upheld({str(post): post.past for post in order.posts}, evidence=evidence, **about)
 
 
-def clock_of(post: Post) -> Mapping[str, int]:
+def clock_of(post: Posted) -> Mapping[str, int]:
     """The clock that a message carries.
 
     Raises:
@@ -73,13 +73,13 @@ def clock_of(post: Post) -> Mapping[str, int]:
     return clock
 
 
-def _counts_messages(post: Post, clock: Mapping[str, int], nodes: Sequence[str]) -> bool:
+def _counts_messages(post: Posted, clock: Mapping[str, int], nodes: Sequence[str]) -> bool:
     """Whether the clock is what the checker's own is, of which the condition is known to hold."""
     counted = {node: count for node, count in zip(nodes, post.past, strict=True) if count}
     return {node: count for node, count in clock.items() if count} == counted
 
 
-def _first_wrong(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> tuple[Post, Post] | None:
+def _first_wrong(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> tuple[Posted, Posted] | None:
     """Two messages whose clocks are wrong about them, in the order that clocks or happens-before give them."""
     claimed = _ranks(clocks)
     node = np.array([post.node for post in order.posts])
@@ -109,11 +109,11 @@ def _ranks(clocks: Sequence[Mapping[str, int]]) -> npt.NDArray[np.int64]:
     return np.array(columns, dtype=np.int64).reshape(len(columns), len(clocks)).T
 
 
-def _told(post: Post) -> str:
+def _told(post: Posted) -> str:
     return "{" + ", ".join(f"{node}: {count}" for node, count in sorted(clock_of(post).items())) + "}"
 
 
-def _lost(order: HappensBefore, first: Post, last: Post) -> Anomaly:
+def _lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     """The first happened before the last, and the clocks do not say so."""
     path = order.path(first, last)
     wrong = f"the clock {_told(first)} is not less than {_told(last)}"
@@ -125,7 +125,7 @@ def _lost(order: HappensBefore, first: Post, last: Post) -> Anomaly:
     )
 
 
-def _invented(order: HappensBefore, first: Post, last: Post) -> Anomaly:
+def _invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     """The clocks say that the first happened before the last, and it did not."""
     of, known = order.nodes[first.node], last.past[first.node]
     extent = f"no message of {of} after {order.of_node(first.node)[known - 1]}" if known else f"no message of {of}"

@@ -8,7 +8,7 @@ from typing import Any
 
 from ...histories.trace import Note, Trace
 from ...histories.values import identity
-from ..runs.happens_before import HappensBefore, Post
+from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .tell import at, graph_of, tell, tell_path
 
@@ -27,9 +27,9 @@ class ShownMessages:
 
     complete: list[int]
     shown: set[Hashable] = field(default_factory=set)
-    held: dict[Hashable, Post] = field(default_factory=dict)
+    held: dict[Hashable, Posted] = field(default_factory=dict)
 
-    def lacking(self, post: Post, order: HappensBefore) -> Post | None:
+    def lacking(self, post: Posted, order: HappensBefore) -> Posted | None:
         """A message that happened before this one and is not shown; what it answers, if that is one."""
         answered = order.find(post.note.fact("reply_to"))
         if answered and answered.precedes(post) and identity(answered.message) not in self.shown:
@@ -39,7 +39,7 @@ class ShownMessages:
                 return order.of_node(node)[shown]
         return None
 
-    def take(self, post: Post, order: HappensBefore, *, is_shown: bool) -> None:
+    def take(self, post: Posted, order: HappensBefore, *, is_shown: bool) -> None:
         """The node has it, and perhaps shows it."""
         message = identity(post.message)
         if not is_shown:
@@ -91,7 +91,7 @@ class CausallyDelivered:
         return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=told, **about)
 
 
-def _too_early(notes: Sequence[Note], order: HappensBefore, post: Post, lacking: Post) -> Anomaly:
+def _too_early(notes: Sequence[Note], order: HappensBefore, post: Posted, lacking: Posted) -> Anomaly:
     """The first of these notes, which are the rest of a trace, shows a post whose cause is lacking."""
     shown, path = notes[0], order.path(lacking, post)
     there = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")

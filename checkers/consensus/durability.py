@@ -11,7 +11,7 @@ from ..grouping import grouped
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import Configuration, Held, Log, LogChange, Quorum
+from .log_state import HeldEntry, KnownLog, LogChange, Members, Quorum
 from .paxos import ballot_of
 from .replicas import LogProperty
 
@@ -22,7 +22,7 @@ class _Acknowledged(NamedTuple):
     """The first acknowledgement of an entry, and the configurations that its node went by."""
 
     note: Note
-    in_force: Sequence[Configuration]
+    in_force: Sequence[Members]
 
 
 class Durable(LogProperty):
@@ -43,7 +43,7 @@ class Durable(LogProperty):
     def _begin(self) -> None:
         super()._begin()
         self._acknowledged: dict[tuple[int, int], _Acknowledged] = {}
-        self._settled: Configuration | None = None
+        self._settled: Members | None = None
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; an acknowledgement is judged now, and again whenever a disk loses it or the members change."""
@@ -66,7 +66,7 @@ class Durable(LogProperty):
         headline = f"{note.node} acknowledges index {index} of term {term}; {count}:"
         return tell("too-few-disks", headline, *_notes_of(quorum.holders, quorum.in_force), note, because=RULE)
 
-    def _judge_again(self, note: Note, logs: Mapping[str, Log], lost_from: int, why: str) -> Anomaly | None:
+    def _judge_again(self, note: Note, logs: Mapping[str, KnownLog], lost_from: int, why: str) -> Anomaly | None:
         """Judge what was acknowledged at this index or above."""
         for (index, term), acknowledged in self._acknowledged.items():
             if index < lost_from:
@@ -79,13 +79,13 @@ class Durable(LogProperty):
                 return tell("acknowledged-lost", headline, *told, because=RULE)
         return None
 
-    def _now_in_force(self, acknowledged: _Acknowledged) -> Sequence[Configuration]:
+    def _now_in_force(self, acknowledged: _Acknowledged) -> Sequence[Members]:
         settled = self._settled
         is_superseded = settled is not None and settled.index >= acknowledged.in_force[-1].index
         return [settled] if settled is not None and is_superseded else acknowledged.in_force
 
 
-def _count(holders: Mapping[str, Held | None], in_force: Sequence[Configuration]) -> str:
+def _count(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members]) -> str:
     members = in_force[-1].members
     found = [node for node in members if node in holders]
     if found:
@@ -93,7 +93,7 @@ def _count(holders: Mapping[str, Held | None], in_force: Sequence[Configuration]
     return f"none of {len(members)} disks has it" if len(members) > 1 else "the only disk does not have it"
 
 
-def _notes_of(holders: Mapping[str, Held | None], in_force: Sequence[Configuration]) -> list[Note]:
+def _notes_of(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members]) -> list[Note]:
     """The notes by which those that hold the entry say so."""
     return [held.note for node in in_force[-1].members if (held := holders.get(node)) is not None]
 

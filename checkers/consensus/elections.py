@@ -9,7 +9,7 @@ from ...histories.values import Value
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import Held, LogChange, Quorum
+from .log_state import HeldEntry, LogChange, Quorum
 from .replicas import LogProperty
 
 
@@ -217,7 +217,7 @@ class CommitByQuorum(LogProperty):
         )
 
 
-def _by_count(quorum: Quorum, held: Held, leads: Note, note: Note) -> Anomaly | None:
+def _by_count(quorum: Quorum, held: HeldEntry, leads: Note, note: Note) -> Anomaly | None:
     configuration = quorum.in_force[-1]
     if configuration.has_majority(quorum.holders):
         return None
@@ -231,7 +231,7 @@ def _by_count(quorum: Quorum, held: Held, leads: Note, note: Note) -> Anomaly | 
     return tell("too-few-disks", headline, leads, *notes, note, because=QUORUM)
 
 
-def _by_term(held: Held, leads: Note, note: Note) -> Anomaly | None:
+def _by_term(held: HeldEntry, leads: Note, note: Note) -> Anomaly | None:
     term = number(leads, "term")
     if held.term >= term:
         return None

@@ -63,7 +63,7 @@ class Prefixes:
         return self._of_entry.get((index, term))
 
 
-class Held(msgspec.Struct, frozen=True):
+class HeldEntry(msgspec.Struct, frozen=True):
     """An entry in the log of a node.
 
     `note` is the node's own word for it, `appended` or `installed`; `prefix` is None where something below is unknown.
@@ -75,7 +75,7 @@ class Held(msgspec.Struct, frozen=True):
     note: Note
     prefix: LogPrefix | None
 
-    def is_same_entry(self, other: Held) -> bool:
+    def is_same_entry(self, other: HeldEntry) -> bool:
         """Whether both are the same entry: index, term and command."""
         return self.index == other.index and self.term == other.term and is_same(self.command, other.command)
 
@@ -85,7 +85,7 @@ class Held(msgspec.Struct, frozen=True):
         return self.index, self.term, identity(self.command)
 
 
-class Configuration(msgspec.Struct, frozen=True):
+class Members(msgspec.Struct, frozen=True):
     """The members of a cluster, and the index of the entry that says so (0: it was set up with them)."""
 
     index: int
@@ -100,7 +100,7 @@ class Configurations:
     """What one node goes by, as far as it has noted it."""
 
     def __init__(self) -> None:
-        self._from: list[Configuration] = []
+        self._from: list[Members] = []
         self._settled = 0
 
     def go_by(self, note: Note) -> None:
@@ -109,7 +109,7 @@ class Configurations:
         if not isinstance(members, tuple) or not all(isinstance(member, str) for member in members):
             raise malformed_note(note, "members", "are no list of nodes")
         self._from = [known for known in self._from if known.index < index]
-        self._from.append(Configuration(index, tuple(map(str, members))))
+        self._from.append(Members(index, tuple(map(str, members))))
         self.settle(self._settled)
 
     def settle(self, index: int) -> None:
@@ -122,17 +122,17 @@ class Configurations:
         """Take in that the log is gone from this index on, whatever was said of it."""
         self._settled = min(self._settled, first - 1)
 
-    def in_force(self) -> Sequence[Configuration]:
+    def in_force(self) -> Sequence[Members]:
         """From the last one known to be committed to the current one; none where the node has not said."""
         return tuple(self._from)
 
     @property
-    def settled(self) -> Configuration | None:
+    def settled(self) -> Members | None:
         """The last one that is known to be committed."""
         return self._from[0] if self._from and self._from[0].index <= self._settled else None
 
 
-class Log(msgspec.Struct, frozen=True):
+class KnownLog(msgspec.Struct, frozen=True):
     """The log of a node at some moment.
 
     Attributes:
@@ -141,7 +141,7 @@ class Log(msgspec.Struct, frozen=True):
         open_from: from this index on there may be more, since the node is silent; None when there is no more.
     """
 
-    known: Mapping[int, Held]
+    known: Mapping[int, HeldEntry]
     unknown: range
     open_from: int | None = None
 
@@ -162,9 +162,9 @@ class Quorum(msgspec.Struct, frozen=True):
         held, leads: the entry in its own log, if it is known, and its `leads`, if it leads.
     """
 
-    holders: Mapping[str, Held | None]
-    in_force: Sequence[Configuration]
-    held: Held | None
+    holders: Mapping[str, HeldEntry | None]
+    in_force: Sequence[Members]
+    held: HeldEntry | None
     leads: Note | None
 
 
@@ -181,15 +181,15 @@ class LogChange(msgspec.Struct, frozen=True):
     known to be committed for the first time, which is `settled` then.
     """
 
-    placed: tuple[Held, ...] = ()
-    lost: tuple[Held, ...] = ()
+    placed: tuple[HeldEntry, ...] = ()
+    lost: tuple[HeldEntry, ...] = ()
     lost_from: int | None = None
-    committed: tuple[Held, ...] = ()
+    committed: tuple[HeldEntry, ...] = ()
     term: int | None = None
-    elected: Log | None = None
+    elected: KnownLog | None = None
     quorum: Quorum | None = None
-    all_logs: Mapping[str, Log] | None = None
-    settled: Configuration | None = None
+    all_logs: Mapping[str, KnownLog] | None = None
+    settled: Members | None = None
 
 
 UNCHANGED: Final = LogChange()

@@ -9,7 +9,7 @@ from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import to_json
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import Held, Log, LogChange, LogPrefix
+from .log_state import HeldEntry, KnownLog, LogChange, LogPrefix
 from .replicas import LogProperty
 
 
@@ -73,7 +73,7 @@ class LogMatching(LogProperty):
 
     def _begin(self) -> None:
         super()._begin()
-        self._first: dict[tuple[int, int], Held] = {}
+        self._first: dict[tuple[int, int], HeldEntry] = {}
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Take in a note; each entry put into a log is held against the first of its index and term."""
@@ -84,7 +84,7 @@ class LogMatching(LogProperty):
                 return anomaly
         return None
 
-    def _compare(self, held: Held, note: Note) -> Anomaly | None:
+    def _compare(self, held: HeldEntry, note: Note) -> Anomaly | None:
         where = held.index, held.term
         first = self._first.setdefault(where, held)
         if first is held or (first.prefix is held.prefix and held.prefix is not None):
@@ -98,7 +98,7 @@ class LogMatching(LogProperty):
         return None
 
 
-def _two_entries(first: Held, second: Held) -> Anomaly:
+def _two_entries(first: HeldEntry, second: HeldEntry) -> Anomaly:
     return tell(
         "two-entries",
         f"At index {first.index}, term {first.term}, {first.note.node} has {to_json(first.command)} "
@@ -109,7 +109,7 @@ def _two_entries(first: Held, second: Held) -> Anomaly:
     )
 
 
-def _two_prefixes(first: Held, second: Held, last: Note) -> Anomaly:
+def _two_prefixes(first: HeldEntry, second: HeldEntry, last: Note) -> Anomaly:
     mine, theirs = _lowest_difference(first.prefix, second.prefix)
     notes = dict.fromkeys((first.note, second.note, last))
     return tell(
@@ -148,7 +148,7 @@ def _describe(entry: LogPrefix | None) -> str:
 class _Commit(NamedTuple):
     """An entry, the lowest term in which a node noted that it is committed, and that note."""
 
-    held: Held
+    held: HeldEntry
     term: int
     note: Note
 
@@ -158,7 +158,7 @@ class _Election(NamedTuple):
 
     term: int
     note: Note
-    log: Log
+    log: KnownLog
 
 
 class LeaderCompleteness(LogProperty):
@@ -190,12 +190,12 @@ class LeaderCompleteness(LogProperty):
         self._highest_term = max(self._highest_term, election.term)
         return self._first_gap(self._commits.values(), [election])
 
-    def _commit(self, note: Note, term: int, committed: Sequence[Held]) -> Anomaly | None:
+    def _commit(self, note: Note, term: int, committed: Sequence[HeldEntry]) -> Anomaly | None:
         news = [_Commit(held, term, note) for held in committed if self._is_news(held, term)]
         self._commits.update({_key(commit.held): commit for commit in news})
         return self._first_gap(news, self._elections) if term < self._highest_term else None
 
-    def _is_news(self, held: Held, term: int) -> bool:
+    def _is_news(self, held: HeldEntry, term: int) -> bool:
         known = self._commits.get(_key(held))
         return known is None or term < known.term
 
@@ -226,12 +226,12 @@ class KeepsAcknowledged(LeaderCompleteness):
         return None
 
 
-def _key(held: Held) -> Any:
+def _key(held: HeldEntry) -> Any:
     """The same for the same entry above the same log."""
     return held.entry if held.prefix is None else held.prefix
 
 
-def _is_missing(held: Held, election: _Election) -> bool:
+def _is_missing(held: HeldEntry, election: _Election) -> bool:
     there = election.log.known.get(held.index)
     if there is None:
         return held.index not in election.log.unknown

@@ -8,12 +8,12 @@ from typing import Final
 from ...histories.trace import Note
 from ...histories.values import Value
 from ..runs.notes import number
-from .log_state import UNCHANGED, Configurations, Held, Log, LogChange, LogPrefix, Prefixes, is_same
+from .log_state import UNCHANGED, Configurations, HeldEntry, KnownLog, LogChange, LogPrefix, Prefixes, is_same
 
 NOTHING: Final = range(0)
 
 
-class Replica:
+class NotedReplica:
     """One node: its log, and its current term as far as this incarnation has noted it.
 
     Attributes:
@@ -28,9 +28,9 @@ class Replica:
 
     def __init__(self, prefixes: Prefixes) -> None:
         self._prefixes = prefixes
-        self._held: list[Held] = []
+        self._held: list[HeldEntry] = []
         self._indices: list[int] = []
-        self.log: dict[int, Held] = {}
+        self.log: dict[int, HeldEntry] = {}
         self.unknown = NOTHING
         self.snapshot_index = 0
         self.is_silent = False
@@ -52,9 +52,9 @@ class Replica:
             return held.term == term
         return index in self.unknown or (self.is_silent and index > self.last_index)
 
-    def at_present(self) -> Log:
+    def at_present(self) -> KnownLog:
         """Its log as it is now."""
-        return Log(dict(self.log), self.unknown, self.last_index + 1 if self.is_silent else None)
+        return KnownLog(dict(self.log), self.unknown, self.last_index + 1 if self.is_silent else None)
 
     # --- what its notes say
 
@@ -165,7 +165,7 @@ class Replica:
         if had < last:
             self.unknown = range(self.unknown.start if self.unknown else had + 1, last + 1)
 
-    def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[Held]:
+    def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[HeldEntry]:
         """Hold this prefix, or (None) something unknown up to an index, and nothing else; answers what was lost.
 
         The entry that was at that index is lost for certain: the new one there has another term.
@@ -177,10 +177,10 @@ class Replica:
             prefix = prefix.below
         taken = self._take(prefix.index + 1 if prefix else 1)
         for each in reversed(fresh):
-            self._hold(Held(each.index, each.term, each.command, note, each))
+            self._hold(HeldEntry(each.index, each.term, each.command, note, each))
         return [held for held in taken if held.index == last or not self.may_hold(held.index, held.term)]
 
-    def _take(self, first: int) -> list[Held]:
+    def _take(self, first: int) -> list[HeldEntry]:
         if not self._held or self._indices[-1] < first:
             return []
         at = bisect_left(self._indices, first)
@@ -190,10 +190,10 @@ class Replica:
             del self.log[held.index]
         return taken
 
-    def _put(self, index: int, term: int, command: Value, note: Note) -> Held:
-        return self._hold(Held(index, term, command, note, self._prefix(index, term, command)))
+    def _put(self, index: int, term: int, command: Value, note: Note) -> HeldEntry:
+        return self._hold(HeldEntry(index, term, command, note, self._prefix(index, term, command)))
 
-    def _hold(self, held: Held) -> Held:
+    def _hold(self, held: HeldEntry) -> HeldEntry:
         self._held.append(held)
         self._indices.append(held.index)
         self.log[held.index] = held

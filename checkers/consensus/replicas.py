@@ -26,8 +26,8 @@ from ...histories.trace import LIFECYCLE, TRANSPORT, Note, Trace
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number
 from ..verdict import Anomaly
-from .log_state import UNCHANGED, Configuration, LogChange, Prefixes, Quorum
-from .replica import Replica
+from .log_state import UNCHANGED, LogChange, Members, Prefixes, Quorum
+from .replica import NotedReplica
 
 
 class Replicas:
@@ -39,19 +39,19 @@ class Replicas:
 
     def __init__(self, nodes: Sequence[str] = ()) -> None:
         self._prefixes = Prefixes()
-        self._replicas: dict[str, Replica] = {}
-        self._founders = Configuration(0, tuple(nodes)) if nodes else None
-        self._settled: Configuration | None = None
+        self._replicas: dict[str, NotedReplica] = {}
+        self._founders = Members(0, tuple(nodes)) if nodes else None
+        self._settled: Members | None = None
 
-    def __getitem__(self, node: str) -> Replica:
+    def __getitem__(self, node: str) -> NotedReplica:
         found = self._replicas.get(node)
         if found is None:
-            found = self._replicas[node] = Replica(self._prefixes)
+            found = self._replicas[node] = NotedReplica(self._prefixes)
         return found
 
-    def in_force(self, node: str) -> Sequence[Configuration]:
+    def in_force(self, node: str) -> Sequence[Members]:
         """What a node goes by: the last configuration known to be committed, if it has told, to the current one."""
-        founders = self._founders or Configuration(0, tuple(self._replicas))
+        founders = self._founders or Members(0, tuple(self._replicas))
         return self[node].configurations.in_force() or (founders,)
 
     def observe(self, note: Note) -> LogChange:
@@ -111,7 +111,7 @@ SETTLING: Final = frozenset({"committed", "compacted", "installed", "restored", 
 """The notes by which a configuration may come to be known as committed."""
 
 
-def _settle(replica: Replica, note: Note) -> LogChange:
+def _settle(replica: NotedReplica, note: Note) -> LogChange:
     """The first word of a node after its crash says what it came back with."""
     replica.is_silent = False
     is_restored = note.kind == "restored"
@@ -119,29 +119,29 @@ def _settle(replica: Replica, note: Note) -> LogChange:
     return replace(replica.restore(*kept), lost_from=max(kept) + 1)
 
 
-def _term(replica: Replica, note: Note) -> LogChange:
+def _term(replica: NotedReplica, note: Note) -> LogChange:
     replica.enter(number(note, "term"))
     return UNCHANGED
 
 
-def _restored(replica: Replica, note: Note) -> LogChange:
+def _restored(replica: NotedReplica, note: Note) -> LogChange:
     replica.enter(number(note, "term"))
     return replica.restore(number(note, "last_index"), number(note, "snapshot_index"))
 
 
-def _configured(replica: Replica, note: Note) -> LogChange:
+def _configured(replica: NotedReplica, note: Note) -> LogChange:
     replica.configurations.go_by(note)
     return UNCHANGED
 
 
-CHANGES: Final[Mapping[str, Callable[[Replica, Note], LogChange]]] = {
+CHANGES: Final[Mapping[str, Callable[[NotedReplica, Note], LogChange]]] = {
     "term": _term,
     "voted": _term,
-    "leads": Replica.lead,
+    "leads": NotedReplica.lead,
     "restored": _restored,
     "configured": _configured,
-    "appended": Replica.append,
-    "installed": Replica.install,
+    "appended": NotedReplica.append,
+    "installed": NotedReplica.install,
     "truncated": lambda replica, note: replica.truncate(number(note, "first_index")),
     "committed": lambda replica, note: replica.commit(number(note, "index")),
     "compacted": lambda replica, note: replica.compact(number(note, "index")),

@@ -22,7 +22,7 @@ QUOTED_MAX: Final = 6
 """How many notes a story quotes."""
 
 
-class Reign(NamedTuple):
+class Tenure(NamedTuple):
     """A time in which a node led, and nobody in a higher term."""
 
     leads: Note
@@ -77,16 +77,16 @@ class LedThroughCuts:
         return Upheld(checker=self.name, method=METHOD, evidence=told)
 
 
-def _reigns(trace: Trace, ended_ns: int) -> Iterator[Reign]:
+def _reigns(trace: Trace, ended_ns: int) -> Iterator[Tenure]:
     leads: Note | None = None
     for note in trace:
         if leads is not None and _ends(note, leads):
-            yield Reign(leads, note.time)
+            yield Tenure(leads, note.time)
             leads = None
         if note.kind == "leads" and (leads is None or number(note, "term") > number(leads, "term")):
             leads = note
     if leads is not None:
-        yield Reign(leads, ended_ns)
+        yield Tenure(leads, ended_ns)
 
 
 def _ends(note: Note, leads: Note) -> bool:

@@ -19,7 +19,7 @@ from ...histories.event import Kind, Operation
 from ...histories.values import identity, to_json
 from ..grouping import element_of
 from ..verdict import Anomaly, Objection
-from .collection import Read, Record, place_of, some
+from .collection import Readout, Record, place_of, some
 from .judging import OfCollections
 
 
@@ -41,8 +41,8 @@ class Convergent(OfCollections):
         return record.unread() or (None if pairs else "no collection has two final reads to compare")
 
     @staticmethod
-    def _differ(one: Read, other: Read) -> Anomaly:
-        def only(here: Read, there: Read) -> str:
+    def _differ(one: Readout, other: Readout) -> Anomaly:
+        def only(here: Readout, there: Readout) -> str:
             mine, theirs = here.counts, there.counts
             more = [
                 value
@@ -97,7 +97,7 @@ class Lossless(OfCollections):
         return record.unread() or None
 
     @staticmethod
-    def _lost(owed: Owed, without: Read, others: Sequence[Read]) -> Anomaly:
+    def _lost(owed: Owed, without: Readout, others: Sequence[Readout]) -> Anomaly:
         update, element = owed.update, to_json(owed.update.argument)
         does, does_not = ("does", "does not show") if owed.is_add else ("does not", "shows")
         nobody = f"No final read shows {element}" if owed.is_add else f"Every final read shows {element}"

@@ -14,7 +14,7 @@ from ...histories.event import Kind, Operation
 from ...histories.values import Value, identity, to_json
 from ..grouping import element_of, grouped
 from ..verdict import Anomaly, Objection
-from .collection import Read, Record, often, place_of
+from .collection import Readout, Record, often, place_of
 from .judging import OfCollections
 
 
@@ -41,7 +41,7 @@ class PhantomFree(OfCollections):
         return None
 
     @staticmethod
-    def _phantom(read: Read, element: Value, tried: Sequence[Operation]) -> Anomaly:
+    def _phantom(read: Readout, element: Value, tried: Sequence[Operation]) -> Anomaly:
         nobody = "Nobody added it, or all who did were told that they failed"
         return Anomaly(
             kind="phantom",
@@ -72,7 +72,7 @@ class DuplicateFree(OfCollections):
         return None
 
     @staticmethod
-    def _duplicate(read: Read, element: Hashable, shown: int, tried: Sequence[Operation]) -> Anomaly:
+    def _duplicate(read: Readout, element: Hashable, shown: int, tried: Sequence[Operation]) -> Anomaly:
         return Anomaly(
             kind="duplicate",
             story=(
@@ -84,7 +84,7 @@ class DuplicateFree(OfCollections):
         )
 
 
-def begun(updates: Sequence[Operation], read: Read) -> list[Operation]:
+def begun(updates: Sequence[Operation], read: Readout) -> list[Operation]:
     """Those updates that began before the read ended."""
     ended = read.operation.ended
     return [update for update in updates if ended is not None and update.began < ended]
@@ -120,7 +120,7 @@ class Retained(OfCollections):
         return None if judged else "nobody read where something had been added"
 
     @staticmethod
-    def _gone(add: Operation, read: Read) -> Anomaly:
+    def _gone(add: Operation, read: Readout) -> Anomaly:
         return Anomaly(
             kind="not-retained",
             story=(

@@ -26,7 +26,7 @@ def place_of(operation: Operation) -> Hashable:
     return operation.node if operation.node is not None else (operation.session,)
 
 
-class Read:
+class Readout:
     """A read that was answered.
 
     Attributes:
@@ -39,7 +39,7 @@ class Read:
 
     __slots__ = ("elements", "identities", "key", "operation", "shown")
 
-    def __init__(self, operation: Operation, elements: tuple[Value, ...], alike: Read | None = None) -> None:
+    def __init__(self, operation: Operation, elements: tuple[Value, ...], alike: Readout | None = None) -> None:
         self.operation, self.elements = operation, elements
         self.key: Hashable = identity(operation.key)
         if alike is None:
@@ -53,7 +53,7 @@ class Read:
         """How often it showed each element."""
         return Counter(self.identities)
 
-    def shows_the_same(self, other: Read) -> bool:
+    def shows_the_same(self, other: Readout) -> bool:
         """Whether the other shows the same elements, each as often."""
         if self.elements is other.elements:
             return True
@@ -108,11 +108,11 @@ class Record:
     # --- reads by collection, and by place
 
     @cached_property
-    def finals(self) -> dict[Hashable, list[Read]]:
+    def finals(self) -> dict[Hashable, list[Readout]]:
         """The final reads of each collection."""
         return grouped(self.final_reads, lambda read: read.key)
 
-    def by_place(self) -> Iterator[tuple[Hashable, Hashable, list[Read]]]:
+    def by_place(self) -> Iterator[tuple[Hashable, Hashable, list[Readout]]]:
         """Each collection at each place with its reads, in the order in which they ended."""
         in_order = sorted(self.reads, key=lambda read: read.operation.ended or 0)
         for (key, place), reads in grouped(in_order, lambda read: (read.key, place_of(read.operation))).items():
@@ -129,14 +129,14 @@ class Record:
         return self._quiescence.unread(self._asked, (*self.adds, *self.removes))
 
 
-def _answered(asked: Sequence[Operation], history: History) -> list[Read]:
+def _answered(asked: Sequence[Operation], history: History) -> list[Readout]:
     """The reads that were answered; those with the same answer share what is worked out about it."""
-    found: list[Read] = []
-    alike: dict[int, Read] = {}  # by the object: a history keeps one for all values that are the same
+    found: list[Readout] = []
+    alike: dict[int, Readout] = {}  # by the object: a history keeps one for all values that are the same
     for operation in asked:
         if operation.outcome is Kind.OK:
             elements = elements_of(operation, history)
-            read = Read(operation, elements, alike.get(id(operation.result)))
+            read = Readout(operation, elements, alike.get(id(operation.result)))
             alike.setdefault(id(operation.result), read)
             found.append(read)
     return found

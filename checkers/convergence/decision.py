@@ -16,7 +16,7 @@ from .appearance import DuplicateFree, PhantomFree
 from .collection import Record
 from .columns import converged
 from .judging import OfCollections, counts
-from .registers import Registers
+from .registers import RegisterRecord
 from .times import times_of
 from .witness import Ending
 
@@ -89,7 +89,7 @@ def _of_collections(history: History, outside: Outside, about: dict[str, Any]) -
 
 
 def _of_registers(history: History, outside: Outside, about: dict[str, Any]) -> Verdict:
-    registers = Registers(history, knows_start=outside == "nothing")
+    registers = RegisterRecord(history, knows_start=outside == "nothing")
     finals = sum(map(len, registers.finals.values()))
     about |= {
         "method": "final reads after quiescence, against the writes",

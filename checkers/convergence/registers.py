@@ -34,14 +34,14 @@ class FinalValues:
         Raises:
             WitnessFails: one of them returns something else.
         """
-        for key, reads in Registers(history).finals.items():
+        for key, reads in RegisterRecord(history).finals.items():
             for read in reads:
                 if identity(read.result) != self.values[key]:
                     raise WitnessFails(f"{_told(read)} returns something else")
 
 
 @dataclass(frozen=True)
-class Registers:
+class RegisterRecord:
     """The writes and final reads of a history of registers.
 
     Attributes:
@@ -83,7 +83,7 @@ class Registers:
         excerpt = self.history.without(each for each in self.history.operations if each.invocation not in involved)
 
         def fails(part: History) -> bool:
-            again = Registers(part, self.knows_start)._look()  # noqa: SLF001  # one of its own kind
+            again = RegisterRecord(part, self.knows_start)._look()  # noqa: SLF001  # one of its own kind
             return isinstance(again, Anomaly) and again.kind == found.kind
 
         return replace(found, history=minimal_history(excerpt, fails))
@@ -162,7 +162,7 @@ class NewestWins:
 
     def check(self, history: History, /) -> Verdict:
         """The verdict; a read that returns no write at all is left to others."""
-        registers = Registers(history)
+        registers = RegisterRecord(history)
         writes = {element_of(write): write for write in registers.writes}
         newest: dict[Hashable, Operation] = {}
         for write in registers.writes:

@@ -21,7 +21,7 @@ from ..verdict import Anomaly
 _MODULUS: Final = 2**128
 
 
-class Taken:
+class Intake:
     """The updates that a replica has taken in since it started, in order, and their sum."""
 
     __slots__ = ("total", "updates")
@@ -35,13 +35,13 @@ class Sums:
     """Follows what each replica has taken in; a replica that starts has nothing, until it notes what it got back."""
 
     def __init__(self) -> None:
-        self.of_node: dict[str, Taken] = {}
+        self.of_node: dict[str, Intake] = {}
         self._hashes: dict[Hashable, int] = {}
 
     def observe(self, note: Note) -> None:
         """Take in a note; all but `merged` and those of lives say nothing here."""
         if note.kind in LIFECYCLE:
-            self.of_node[note.node] = Taken()
+            self.of_node[note.node] = Intake()
         elif note.kind == "merged":
             taken = self.at(note.node)
             for update in merged_updates(note):
@@ -50,9 +50,9 @@ class Sums:
                     taken.updates[name] = update
                     taken.total = (taken.total + self._hash(name, update)) % _MODULUS
 
-    def at(self, node: str) -> Taken:
+    def at(self, node: str) -> Intake:
         """What a replica has taken in."""
-        return self.of_node.setdefault(node, Taken())
+        return self.of_node.setdefault(node, Intake())
 
     def _hash(self, name: Hashable, update: Value) -> int:
         """A hash that is the same in every process; worked out once for each update."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from ..verdict import Anomaly, Objection
-from .execution import Execution, LocalOperation
+from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads
 
 SUMS_MAX: Final = 10_000
@@ -15,7 +15,7 @@ SUMS_MAX: Final = 10_000
 
 
 @dataclass(frozen=True, kw_only=True)
-class Counter(OfReads):
+class SumOfSeen(OfReads):
     """Reads return the sum of the increments (decrements are negative) that they saw; each pending one counts or not.
 
     The sums of pending increments are known exactly while there are at most `SUMS_MAX` different ones; beyond that a value
@@ -25,7 +25,7 @@ class Counter(OfReads):
     increment: str = "add"
     name = "counter"
 
-    def look(self, execution: Execution, read: LocalOperation) -> Objection:
+    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
         """What there is to say against a read."""
         seen = execution.seen_by(read, self.increment)
         strange = next((each for each in (*seen, read) if type(self._number(each)) is not int), None)

@@ -62,7 +62,7 @@ class LocalOperation:
 
 
 @dataclass(frozen=True)
-class Execution:
+class CrdtExecution:
     """The operations of one object.
 
     Raises:
@@ -137,7 +137,7 @@ def updates_of(trace: Trace) -> dict[Hashable, LocalOperation]:
 
 def execution_of(
     trace: Trace, updates: Mapping[Hashable, LocalOperation], result: Callable[[Note], Value]
-) -> Execution:
+) -> CrdtExecution:
     """What replicas noted, as an execution: `merged` gives visibility, and every `state` is a read. O(notes times updates).
 
     An update saw what its replica had taken in when it was noted as `updated`, or else when it was first noted as `merged`.
@@ -171,4 +171,4 @@ def execution_of(
             name = f"{note.node} at {milliseconds(note.time)} (note {at})"
             read = LocalOperation(id=name, action="read", result=result(note), visible=frozenset(here))
             operations[read.id] = read
-    return Execution(tuple(operations.values()))
+    return CrdtExecution(tuple(operations.values()))

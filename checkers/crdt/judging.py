@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 
 from ...histories.values import Value
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Upheld, Verdict
-from .execution import Execution, LocalOperation
+from .execution import CrdtExecution, LocalOperation
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -25,7 +25,7 @@ class OfReads:
     read: str = "read"
     name: ClassVar[str]
 
-    def check(self, execution: Execution, /) -> Verdict:
+    def check(self, execution: CrdtExecution, /) -> Verdict:
         """The verdict; the first refutation refutes, then the first doubt leaves it open."""
         method = "each read against the updates that it saw"
         about: dict[str, Any] = {"checker": self.name, "method": method, "operations": len(execution.operations)}
@@ -40,24 +40,24 @@ class OfReads:
             return Undecided(doubt or "there is no read", is_vacuous=not reads, **about)
         return Upheld(evidence=evidence, **about)
 
-    def _findings(self, execution: Execution, reads: Iterable[LocalOperation]) -> Iterator[Objection]:
+    def _findings(self, execution: CrdtExecution, reads: Iterable[LocalOperation]) -> Iterator[Objection]:
         for read in reads:
             yield self.look(execution, read)
         yield self.look_at_updates(execution)
 
-    def reads(self, execution: Execution) -> Iterable[LocalOperation]:
+    def reads(self, execution: CrdtExecution) -> Iterable[LocalOperation]:
         """The operations whose results are judged."""
         return execution.reads(self.read)
 
-    def doubt(self, execution: Execution) -> str:  # noqa: ARG002  # most have none
+    def doubt(self, execution: CrdtExecution) -> str:  # noqa: ARG002  # most have none
         """Why the specification does not apply; "" when it does."""
         return ""
 
-    def look_at_updates(self, execution: Execution) -> Anomaly | None:  # noqa: ARG002  # most allow all of them
+    def look_at_updates(self, execution: CrdtExecution) -> Anomaly | None:  # noqa: ARG002  # most allow all of them
         """What there is to say against the updates, whatever was read."""
         return None
 
-    def look(self, execution: Execution, read: LocalOperation) -> Objection:
+    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
         """What there is to say against a read."""
         raise NotImplementedError
 

@@ -17,7 +17,7 @@ from typing import NamedTuple, TypeAlias
 from ...histories.values import Value, identity, to_json
 from ..graphs import Edge, anomaly_graph, topological
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Verdict, finding_of
-from .execution import Execution, LocalOperation
+from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
 from .places import Before, GaveUp, Place, fewest, order_of
 
@@ -42,7 +42,7 @@ class StrongList(OfReads):
     delete: str = "delete"
     name = "strong-list"
 
-    def doubt(self, execution: Execution) -> str:
+    def doubt(self, execution: CrdtExecution) -> str:
         """Elements have to be told apart."""
         inserted: dict[Hashable, LocalOperation] = {}
         for each in execution.updates(self.insert):
@@ -51,14 +51,14 @@ class StrongList(OfReads):
                 return f"not applicable: {other} and {each} insert the same element"
         return ""
 
-    def reads(self, execution: Execution) -> Iterator[LocalOperation]:
+    def reads(self, execution: CrdtExecution) -> Iterator[LocalOperation]:
         """All operations that returned a list. An update saw itself, too."""
         yield from execution.reads(self.read)
         for update in execution.updates(self.insert, self.delete):
             if isinstance(update.result, tuple):
                 yield replace(update, visible=update.visible | {update.id})
 
-    def check(self, execution: Execution, /) -> Verdict:
+    def check(self, execution: CrdtExecution, /) -> Verdict:
         """The verdict: what each list shows, whether it has what was inserted in its place, and whether one order suits all."""
         verdict = super().check(execution)
         if isinstance(verdict, Refuted | Undecided):
@@ -84,7 +84,7 @@ class StrongList(OfReads):
             return Refuted(found, **finding_of(verdict))
         return replace(verdict, witness=order)
 
-    def look(self, execution: Execution, read: LocalOperation) -> Objection:
+    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
         """What there is to say against the elements of a list."""
         result = elements_of(read)
         if result is None:
@@ -112,14 +112,14 @@ class StrongList(OfReads):
         return _wrong("missing-element", read, told, "It saw no deletion of that, and does not show it")
 
     def _changes(
-        self, execution: Execution, read: LocalOperation
+        self, execution: CrdtExecution, read: LocalOperation
     ) -> tuple[Mapping[Hashable, LocalOperation], Mapping[Hashable, LocalOperation]]:
         """By element, the insertions and deletions that an operation saw; of several deletions one that is not pending."""
         inserted = {identity(each.argument): each for each in execution.seen_by(read, self.insert)}
         deletions = sorted(execution.seen_by(read, self.delete), key=lambda each: not each.is_pending)
         return inserted, {identity(each.argument): each for each in deletions}
 
-    def _placed(self, execution: Execution, lists: Sequence[LocalOperation]) -> Iterator[_Placed]:
+    def _placed(self, execution: CrdtExecution, lists: Sequence[LocalOperation]) -> Iterator[_Placed]:
         """The insertions that say where they went."""
         by_what_they_saw = {each.visible: each for each in reversed(lists)}
         for insertion in execution.updates(self.insert):
@@ -127,7 +127,7 @@ class StrongList(OfReads):
                 yield _Placed(insertion, insertion.key, _after(insertion, by_what_they_saw, execution))
 
     def _places(
-        self, execution: Execution, placed: Sequence[_Placed], *, shown: Container[Hashable]
+        self, execution: CrdtExecution, placed: Sequence[_Placed], *, shown: Container[Hashable]
     ) -> Iterator[Place]:
         """Where insertions went of which nobody saw the list; not those that may never have taken effect."""
         for insertion, index, after in placed:
@@ -149,7 +149,7 @@ class _Placed(NamedTuple):
 
 
 def _after(
-    insertion: LocalOperation, lists: Mapping[frozenset[Hashable], LocalOperation], execution: Execution
+    insertion: LocalOperation, lists: Mapping[frozenset[Hashable], LocalOperation], execution: CrdtExecution
 ) -> LocalOperation | None:
     """The insertion itself, or a read that saw the same."""
     if isinstance(insertion.result, tuple):
@@ -221,7 +221,7 @@ def _cyclic(edges: Edges) -> Anomaly | None:
     return Anomaly("cyclic-order", (*lines, "No order of the elements suits these reads"), graph=anomaly_graph(steps))
 
 
-def _contradiction(facts: Sequence[Before | Place], execution: Execution) -> Anomaly:
+def _contradiction(facts: Sequence[Before | Place], execution: CrdtExecution) -> Anomaly:
     """What reads show and where insertions went, where these do not go together."""
     values = {identity(each.argument): to_json(each.argument) for each in execution.operations}
     lines = []

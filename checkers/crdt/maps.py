@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from ...histories.values import Map, Value
 from ..verdict import Refuted, Undecided, Upheld, Verdict
-from .execution import Execution
+from .execution import CrdtExecution
 from .judging import OfReads
 
 
@@ -26,7 +26,7 @@ class EachKey:
         """Of a map of such objects."""
         return f"map-of-{self.of.name}"
 
-    def check(self, execution: Execution, /) -> Verdict:
+    def check(self, execution: CrdtExecution, /) -> Verdict:
         """The verdict: the first refutation of a key refutes, then the first doubt leaves it open."""
         worst: Verdict | None = None
         for read in execution.reads(self.of.read):
@@ -44,7 +44,7 @@ class EachKey:
                 return replace(worst, checker=self.name, operations=len(execution.operations))
         return worst
 
-    def _parts(self, execution: Execution) -> Iterator[Execution]:
+    def _parts(self, execution: CrdtExecution) -> Iterator[CrdtExecution]:
         """For each key that was updated or shown, its updates, and what reads returned for it."""
         shows = [read for read in execution.reads(self.of.read) if isinstance(read.result, Map | None)]
         updates = [replace(each, key=str(each.key)) for each in execution.operations if each.action != self.of.read]
@@ -53,7 +53,7 @@ class EachKey:
             mine = [update for update in updates if update.key == key]
             ids = frozenset(update.id for update in mine)
             reads = [replace(read, key=key, result=_at(read.result, key)) for read in shows]
-            yield Execution(tuple(replace(each, visible=each.visible & ids) for each in (*mine, *reads)))
+            yield CrdtExecution(tuple(replace(each, visible=each.visible & ids) for each in (*mine, *reads)))
 
 
 def _at(result: object, key: str) -> Value:

@@ -15,7 +15,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import Map, Value, identity
 from ..verdict import Verdict, all_of
-from .execution import Execution, execution_of, updates_of
+from .execution import CrdtExecution, execution_of, updates_of
 from .laws import merge_is_a_join, updates_inflate
 
 T = TypeVar("T")
@@ -66,7 +66,7 @@ class Lawful:
 class CrdtChecker(Protocol):
     """Decides about an execution."""
 
-    def check(self, execution: Execution, /) -> Verdict:
+    def check(self, execution: CrdtExecution, /) -> Verdict:
         """The verdict."""
         ...
 

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from ...histories.values import Value, identity, same, to_json
 from ..verdict import Anomaly, Objection
-from .execution import Execution, LocalOperation
+from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
 
 CHOICES_MAX: Final = 1_000
@@ -33,7 +33,7 @@ class LastWriterWins(OfReads):
     initial: Value = None
     name = "last-writer-wins"
 
-    def doubt(self, execution: Execution) -> str:
+    def doubt(self, execution: CrdtExecution) -> str:
         """Timestamps have to be there, of one kind, and different."""
         stamps: dict[Any, LocalOperation] = {}
         first: LocalOperation | None = None
@@ -48,7 +48,7 @@ class LastWriterWins(OfReads):
                 return f"not applicable: {other} and {write} have the timestamp {to_json(write.timestamp)}"
         return ""
 
-    def look_at_updates(self, execution: Execution) -> Anomaly | None:
+    def look_at_updates(self, execution: CrdtExecution) -> Anomaly | None:
         """A timestamp that is no larger than one that its replica had seen."""
         kinds = {_kind(write.timestamp) for write in self._writes(execution)}
         if None in kinds or len(kinds) > 1:
@@ -66,7 +66,7 @@ class LastWriterWins(OfReads):
                 )
         return None
 
-    def look(self, execution: Execution, read: LocalOperation) -> Objection:
+    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
         """What there is to say against a read."""
         writes = execution.seen_by(read, self.write, self.remove)
         last = max((write for write in writes if not write.is_pending), key=_order, default=None)
@@ -87,13 +87,13 @@ class LastWriterWins(OfReads):
             ),
         )
 
-    def _writes(self, execution: Execution) -> tuple[LocalOperation, ...]:
+    def _writes(self, execution: CrdtExecution) -> tuple[LocalOperation, ...]:
         return execution.updates(self.write, self.remove)
 
     def _value(self, write: LocalOperation | None) -> Value:
         return self.initial if write is None or write.action == self.remove else write.argument
 
-    def _not_before(self, write: LocalOperation, execution: Execution) -> LocalOperation | None:
+    def _not_before(self, write: LocalOperation, execution: CrdtExecution) -> LocalOperation | None:
         """The last write that its replica had seen, where the timestamp of this one is no larger."""
         seen = (each for each in execution.seen_by(write, self.write, self.remove) if not each.is_pending)
         last = max(seen, key=_order, default=None)
@@ -132,7 +132,7 @@ class MultiValue(OfReads):
     remove: str = "remove"
     name = "multi-value-register"
 
-    def look(self, execution: Execution, read: LocalOperation) -> Objection:
+    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
         """What there is to say against a read."""
         result = elements_of(read)
         if result is None:

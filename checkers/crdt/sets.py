@@ -2,7 +2,7 @@
 
 In the add-wins set it is when some add of it was seen that no seen remove had seen; in the two-phase set, when no remove was
 seen. The sets of Shapiro and others (A comprehensive study of convergent and commutative replicated data types, 2011,
-section 3.3), `ObservedRemove` and `TwoPhase`, let a replica remove only what is in the set there (precondition `lookup`);
+section 3.3), `ObservedRemove` and `RemovedForGood`, let a replica remove only what is in the set there (precondition `lookup`);
 that of Burckhardt and others (2014), `AddWins`, lets it remove anything.
 """
 
@@ -15,12 +15,12 @@ from typing import ClassVar
 from ...histories.values import identity, to_json
 from ..grouping import grouped
 from ..verdict import Anomaly, Objection
-from .execution import Execution, LocalOperation
+from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
 
 
 @dataclass(frozen=True, kw_only=True)
-class OfSets(OfReads):
+class OfReplicatedSets(OfReads):
     """What the sets have in common; they differ in which removes take an add away.
 
     O(updates) for each read, and for each remove among them O(adds of its element).
@@ -38,7 +38,7 @@ class OfSets(OfReads):
         """Whether whoever saw that remove does not show the element for the sake of that add; both are of one element."""
         raise NotImplementedError
 
-    def look_at_updates(self, execution: Execution) -> Anomaly | None:
+    def look_at_updates(self, execution: CrdtExecution) -> Anomaly | None:
         """A remove of what its replica did not have."""
         if not self.removes_what_is_there:
             return None
@@ -52,7 +52,7 @@ class OfSets(OfReads):
                 )
         return None
 
-    def look(self, execution: Execution, read: LocalOperation) -> Objection:
+    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
         """What there is to say against a read."""
         result = elements_of(read)
         if result is None:
@@ -81,7 +81,7 @@ class OfSets(OfReads):
     def _takers(self, add: LocalOperation, removes: Iterable[LocalOperation]) -> Iterator[LocalOperation]:
         return (remove for remove in removes if self.takes_away(remove, add))
 
-    def _takers_before(self, remove: LocalOperation, execution: Execution) -> list[LocalOperation | None]:
+    def _takers_before(self, remove: LocalOperation, execution: CrdtExecution) -> list[LocalOperation | None]:
         """For each add of its element that a remove had seen, who had taken it away before; None: maybe nobody."""
         element = _element(remove)
         adds = [each for each in execution.seen_by(remove, self.add) if _element(each) == element]
@@ -100,7 +100,7 @@ class OfSets(OfReads):
 
 
 @dataclass(frozen=True, kw_only=True)
-class AddWins(OfSets):
+class AddWins(OfReplicatedSets):
     """Reads return the elements of adds that no remove among what they saw had seen (Burckhardt et al. 2014, figure 1)."""
 
     name = "add-wins-set"
@@ -129,7 +129,7 @@ class ObservedRemove(AddWins):
 
 
 @dataclass(frozen=True, kw_only=True)
-class TwoPhase(OfSets):
+class RemovedForGood(OfReplicatedSets):
     """Reads return the elements of which they saw an add and no remove (Shapiro et al. 2011, specification 12)."""
 
     name = "two-phase-set"

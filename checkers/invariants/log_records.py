@@ -21,7 +21,7 @@ from ...histories.values import Map, Value, identity, same, to_json
 from .invariant import malformed
 
 
-class Sent(NamedTuple):
+class Produced(NamedTuple):
     """A value on its way to a log; the offset is None where nobody knows it."""
 
     key: str
@@ -39,16 +39,16 @@ class Polled(NamedTuple):
     by: Operation
 
 
-class Transaction(NamedTuple):
+class LogTransaction(NamedTuple):
     """An operation, with what it sent and polled in its order."""
 
     operation: Operation
-    sent: Sequence[Sent]
+    sent: Sequence[Produced]
     polled: Sequence[Polled]
 
 
 @dataclass(slots=True)
-class Log:
+class TopicLog:
     """All that is known of one log.
 
     Attributes:
@@ -64,16 +64,16 @@ class Log:
     """
 
     key: str
-    at: dict[int, dict[Hashable, Sent | Polled]] = field(default_factory=dict)
-    offsets: dict[Hashable, dict[int, Sent | Polled]] = field(default_factory=dict)
-    attempts: dict[Hashable, list[Sent]] = field(default_factory=dict)
-    aborted: dict[Hashable, Sent] = field(default_factory=dict)
+    at: dict[int, dict[Hashable, Produced | Polled]] = field(default_factory=dict)
+    offsets: dict[Hashable, dict[int, Produced | Polled]] = field(default_factory=dict)
+    attempts: dict[Hashable, list[Produced]] = field(default_factory=dict)
+    aborted: dict[Hashable, Produced] = field(default_factory=dict)
     polled: dict[Hashable, Polled] = field(default_factory=dict)
     rank: dict[int, int] = field(default_factory=dict)
     in_order: Sequence[int] = ()
     highest: Polled | None = None
 
-    def take(self, found: Sent | Polled) -> None:
+    def take(self, found: Produced | Polled) -> None:
         """Take in a value whose offset is known."""
         if found.offset is not None:
             name = identity(found.value)
@@ -94,7 +94,7 @@ class Breach(NamedTuple):
     operations: Sequence[Operation]
 
 
-def transactions(history: History) -> Iterator[Transaction]:
+def transactions(history: History) -> Iterator[LogTransaction]:
     """Every operation that sends or polls.
 
     Raises:
@@ -108,19 +108,19 @@ def transactions(history: History) -> Iterator[Transaction]:
             yield _transaction(operation, history)
 
 
-def _transaction(operation: Operation, history: History) -> Transaction:
+def _transaction(operation: Operation, history: History) -> LogTransaction:
     asked = operation.argument if isinstance(operation.argument, tuple) else ()
     told = operation.result if operation.outcome is Kind.OK else asked
     if isinstance(told, Missing):
         told = asked
     if not isinstance(told, tuple) or len(told) != len(asked):
         raise _no_steps(operation, history)
-    sent: list[Sent] = []
+    sent: list[Produced] = []
     polled: list[Polled] = []
     for question, answer in zip(asked, told, strict=True):
         match question, answer:
             case ("send", key, value), ("send", again, found) if same(key, again):
-                sent.append(Sent(name_of(key), value, _offset(value, found, operation, history), operation))
+                sent.append(Produced(name_of(key), value, _offset(value, found, operation, history), operation))
             case ("poll", *_), ("poll",):
                 pass
             case ("poll", *_), ("poll", Map() as logs):
@@ -131,7 +131,7 @@ def _transaction(operation: Operation, history: History) -> Transaction:
                 ]
             case _:
                 raise _no_steps(operation, history)
-    return Transaction(operation, sent, polled)
+    return LogTransaction(operation, sent, polled)
 
 
 def name_of(key: Value) -> str:
@@ -169,20 +169,20 @@ def _no_steps(operation: Operation, history: History) -> MalformedHistory:
     return malformed(operation, history, "does not tell what it sent and polled", hint=hint)
 
 
-def logs_of(told: Sequence[Transaction]) -> dict[str, Log]:
+def logs_of(told: Sequence[LogTransaction]) -> dict[str, TopicLog]:
     """All that these transactions tell of each log."""
-    logs: dict[str, Log] = {}
+    logs: dict[str, TopicLog] = {}
     for transaction in told:
         failed = transaction.operation.outcome is Kind.FAIL
         for sent in transaction.sent:
-            log, name = logs.setdefault(sent.key, Log(sent.key)), identity(sent.value)
+            log, name = logs.setdefault(sent.key, TopicLog(sent.key)), identity(sent.value)
             if failed:
                 log.aborted.setdefault(name, sent)
             else:
                 log.attempts.setdefault(name, []).append(sent)
                 log.take(sent)
         for polled in transaction.polled:
-            log = logs.setdefault(polled.key, Log(polled.key))
+            log = logs.setdefault(polled.key, TopicLog(polled.key))
             log.polled.setdefault(identity(polled.value), polled)
             if log.highest is None or polled.offset > log.highest.offset:
                 log.highest = polled

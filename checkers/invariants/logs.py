@@ -13,7 +13,7 @@ from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..verdict import Anomaly
 from .invariant import Invariant, Look
-from .log_records import Breach, Log, Polled, Sent, Transaction, logs_of, transactions
+from .log_records import Breach, LogTransaction, Polled, Produced, TopicLog, logs_of, transactions
 
 KINDS: Final[Mapping[str, str]] = {
     "inconsistent-offsets": "one offset holds two values",
@@ -74,7 +74,7 @@ class Logs(Invariant):
         """Whether the history has an anomaly of that kind, be there others or not."""
         return kind in self._found(history, list(transactions(history)))[0]
 
-    def _found(self, history: History, told: Sequence[Transaction]) -> tuple[dict[str, Anomaly], Counter[str]]:
+    def _found(self, history: History, told: Sequence[LogTransaction]) -> tuple[dict[str, Anomaly], Counter[str]]:
         """The first anomaly of each kind, and how many there are."""
         logs = logs_of(told)
         found: dict[str, Anomaly] = {}
@@ -94,7 +94,7 @@ class Logs(Invariant):
         return found, counts
 
 
-def _of_offsets(logs: Mapping[str, Log]) -> Iterator[Breach]:
+def _of_offsets(logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
     """Offsets with two values, values with too many offsets."""
     for log in logs.values():
         for offset, values in log.at.items():
@@ -111,7 +111,7 @@ def _of_offsets(logs: Mapping[str, Log]) -> Iterator[Breach]:
                 yield Breach("duplicate", headline, [each.by for each in (*sent, *shown)])
 
 
-def _of_values(told: Sequence[Transaction], logs: Mapping[str, Log]) -> Iterator[Breach]:
+def _of_values(told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
     """Values that were polled, and not sent, or not yet."""
     for log in logs.values():
         for name, polled in log.polled.items():
@@ -131,7 +131,7 @@ def _of_values(told: Sequence[Transaction], logs: Mapping[str, Log]) -> Iterator
                 yield Breach("precommitted-read", headline, (polled.by,))
 
 
-def _of_losses(told: Sequence[Transaction], logs: Mapping[str, Log]) -> Iterator[Breach]:
+def _of_losses(told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
     """What was sent and never polled: lost, where something that lies above it was polled."""
     for transaction in told:
         if transaction.operation.outcome is Kind.FAIL:
@@ -165,11 +165,13 @@ MOVES: Final = frozenset({"assign", "subscribe", "crash"})
 class _Client:
     """What a process last sent to each log, and last polled from it."""
 
-    sent: dict[str, Sent] = field(default_factory=dict)
+    sent: dict[str, Produced] = field(default_factory=dict)
     polled: dict[str, Polled] = field(default_factory=dict)
 
 
-def breaches_of_order(history: History, told: Sequence[Transaction], logs: Mapping[str, Log]) -> Iterator[Breach]:
+def breaches_of_order(
+    history: History, told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]
+) -> Iterator[Breach]:
     """Polls that skip or go back, and sends that go back, within a transaction (`int-`) and from one to the next."""
     transactions = {transaction.operation.invocation: transaction for transaction in told}
     clients: dict[Process, _Client] = {}
@@ -189,7 +191,7 @@ def breaches_of_order(history: History, told: Sequence[Transaction], logs: Mappi
             client.polled.clear()
 
 
-def _of_sends(transaction: Transaction, client: _Client) -> Iterator[Breach]:
+def _of_sends(transaction: LogTransaction, client: _Client) -> Iterator[Breach]:
     for sent in transaction.sent:
         if sent.offset is None:
             continue
@@ -201,7 +203,7 @@ def _of_sends(transaction: Transaction, client: _Client) -> Iterator[Breach]:
             yield Breach(kind, headline, (before.by, sent.by))
 
 
-def _of_polls(transaction: Transaction, client: _Client, logs: Mapping[str, Log]) -> Iterator[Breach]:
+def _of_polls(transaction: LogTransaction, client: _Client, logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
     for polled in transaction.polled:
         before = client.polled.get(polled.key)
         client.polled[polled.key] = polled

@@ -10,7 +10,7 @@ from typing import Any, ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from ..convergence.collection import Read, elements_of, some
+from ..convergence.collection import Readout, elements_of, some
 from ..grouping import by_key, element_of, grouped
 from ..verdict import Anomaly
 from .invariant import QUOTED_MAX, Invariant, Look, answered, ended, moments, named, place_of, refused
@@ -32,10 +32,12 @@ class OfSets(Invariant):
 
     def _sets(self, history: History) -> Iterator[_Set]:
         """Each set of which something was read, with its reads in the order in which they began."""
-        reads: dict[Hashable, list[Read]] = {}
+        reads: dict[Hashable, list[Readout]] = {}
         for operation in answered(history, self.read):
             if operation.result is not None or history.header.nil_read == "absent":
-                reads.setdefault(identity(operation.key), []).append(Read(operation, elements_of(operation, history)))
+                reads.setdefault(identity(operation.key), []).append(
+                    Readout(operation, elements_of(operation, history))
+                )
         adds = by_key(named(history, self.adds))
         declared = history.header.initial
         initial = frozenset(identity(element) for element in declared) if isinstance(declared, tuple) else frozenset()
@@ -72,7 +74,7 @@ class _Set(NamedTuple):
 
     initial: frozenset[Hashable]
     adds: Sequence[Operation]
-    reads: Sequence[Read]
+    reads: Sequence[Readout]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -243,7 +245,7 @@ def _timelines(mine: _Set) -> Iterator[_Timeline]:
                 yield _Timeline(add, known, absent, showing, seen)
 
 
-def _rows(reads: Sequence[Read]) -> dict[Hashable, list[int]]:
+def _rows(reads: Sequence[Readout]) -> dict[Hashable, list[int]]:
     """In which of these reads each element shows."""
     rows: dict[Hashable, list[int]] = {}
     for row, read in enumerate(reads):
@@ -253,7 +255,7 @@ def _rows(reads: Sequence[Read]) -> dict[Hashable, list[int]]:
 
 
 def _last_absent(
-    reads: Sequence[Read], rows: Sequence[int], known: Operation
+    reads: Sequence[Readout], rows: Sequence[int], known: Operation
 ) -> tuple[Operation | None, Operation | None]:
     """The last read that began after an element was known and lacks it, and the last that shows it after that one."""
     row, at = len(reads) - 1, len(rows) - 1

@@ -71,7 +71,7 @@ def trace_operations(history: History, outside: Outside) -> ReadsFrom:
     return _Tracing(history, outside).result()
 
 
-class Transaction(NamedTuple):
+class Footprint(NamedTuple):
     """One operation on its way; keys and values are codes.
 
     Attributes:
@@ -125,7 +125,7 @@ class _Tracing:
 
     # --- what every operation read and wrote
 
-    def _transactions(self) -> Iterator[Transaction]:
+    def _transactions(self) -> Iterator[Footprint]:
         columns, pairing = self.history.columns, self.history.pairing
         names = columns.actions
         begins, ends = pairing.invocation, pairing.completion
@@ -140,11 +140,11 @@ class _Tracing:
             name = names[action]
             if name in READS:
                 told = self.is_ok[number] and result != self.untold
-                yield Transaction(number, reads=((key, result),) if told else ())
+                yield Footprint(number, reads=((key, result),) if told else ())
             elif name in WRITES:
-                yield Transaction(number, writes={key: self._left(argument)})
+                yield Footprint(number, writes={key: self._left(argument)})
             elif name == "delete":
-                yield Transaction(number, writes={key: self.absent})
+                yield Footprint(number, writes={key: self.absent})
             elif name == "cas":
                 yield self._cas(number, key, argument, result)
             elif name == "txn":
@@ -156,19 +156,19 @@ class _Tracing:
         """What a cell reads as where this was written."""
         return self.absent if value in {ABSENT, self.null} else value
 
-    def _cas(self, number: int, key: int, argument: int, result: int) -> Transaction:
+    def _cas(self, number: int, key: int, argument: int, result: int) -> Footprint:
         """Where it took effect, it has read the one value and written the other."""
         if self.is_failed[number]:
-            return Transaction(number)
+            return Footprint(number)
         if self.is_ok[number] and self._value(result) is not True:
             raise NotApplicable("a cas that was refused saw a value that it does not tell", (self._operation(number),))
         match self._value(argument):
             case (old, new):
-                return Transaction(number, ((key, self.table.code(old)),), {key: self._left(self.table.code(new))})
+                return Footprint(number, ((key, self.table.code(old)),), {key: self._left(self.table.code(new))})
             case other:
                 raise self._malformed(number, f"cas takes a pair of values, and {to_json(other)} is none")
 
-    def _txn(self, number: int, argument: int, result: int) -> Transaction:
+    def _txn(self, number: int, argument: int, result: int) -> Footprint:
         """An ok one tells what it read; of another one only the writes are known."""
         tells = self.is_ok[number] and result != ABSENT
         reads, writes = list[tuple[int, int]](), dict[int, int]()
@@ -185,7 +185,7 @@ class _Tracing:
                 internal.append((key, value))
             elif key not in writes:
                 reads.append((key, value))
-        return Transaction(number, reads, writes, overwritten, internal)
+        return Footprint(number, reads, writes, overwritten, internal)
 
     def _steps(self, number: int, code: int) -> Iterator[tuple[bool, int, int]]:
         steps = self._value(code)

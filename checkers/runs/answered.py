@@ -11,7 +11,7 @@ from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..grouping import grouped
-from .timeline import FOR_EVER, Partition, Span, Timeline, named_by
+from .timeline import FOR_EVER, Partition, Period, Timeline, named_by
 
 Fate: TypeAlias = Literal["answered", "late", "refused", "unanswered", "given-up", "not-due", "down", "cut-off"]
 """What became of a request.
@@ -25,7 +25,7 @@ DENIED: Final = frozenset({"late", "refused", "unanswered"})
 """The fates that an available system never lets a request have."""
 
 
-class Request(NamedTuple):
+class NodeRequest(NamedTuple):
     """An operation as a request to a node.
 
     Attributes:
@@ -49,7 +49,7 @@ class Row(NamedTuple):
     """How the requests to one side of one partition fared, or, with `cut` None, those outside of partitions.
 
     Attributes:
-        cut, side: as in `Request`.
+        cut, side: as in `NodeRequest`.
         begin_ns, end_ns: from when to when the partition acted; 0 and 0 outside.
         asked: how many requests were owed an answer: those with the fates answered, late, refused and unanswered.
         answered: how many of them got it.
@@ -87,7 +87,7 @@ class Answered:
         unplaced: how many operations do not say.
     """
 
-    requests: Sequence[Request]
+    requests: Sequence[NodeRequest]
     cuts: Sequence[Partition]
     unplaced: int = 0
 
@@ -97,7 +97,7 @@ class Answered:
         groups = grouped(self.requests, lambda request: (-1 if request.cut is None else request.cut, request.side))
         return tuple(self._row(groups[place]) for place in sorted(groups))
 
-    def _row(self, requests: Sequence[Request]) -> Row:
+    def _row(self, requests: Sequence[NodeRequest]) -> Row:
         first = requests[0]
         cut = None if first.cut is None else self.cuts[first.cut]
         fates = Counter(request.fate for request in requests)
@@ -127,8 +127,8 @@ def answered(history: History, *, bound_ns: int, nodes: Sequence[str] = ()) -> A
     everyone = tuple(nodes) or _nodes(timeline)
     found = [*timeline.partitions(everyone)]
     sides = [_sides(cut, everyone) for cut in found]
-    apart: dict[tuple[Process, str], Sequence[Span]] = {}
-    requests: list[Request] = []
+    apart: dict[tuple[Process, str], Sequence[Period]] = {}
+    requests: list[NodeRequest] = []
     unplaced, at = 0, 0
     operations = [each for each in history.operations if each.invoked_ns is not None]
     for operation in sorted(operations, key=lambda each: each.invoked_ns or 0):
@@ -144,12 +144,12 @@ def answered(history: History, *, bound_ns: int, nodes: Sequence[str] = ()) -> A
             apart[link] = _apart(*link, timeline)
         fate, waited_ns = _fate(operation, bound_ns, timeline.ended_ns, timeline.halted[node], apart[link])
         side = sides[at].get(node, (node,)) if inside else everyone
-        requests.append(Request(operation, node, fate, waited_ns, at if inside else None, side))
+        requests.append(NodeRequest(operation, node, fate, waited_ns, at if inside else None, side))
     return Answered(requests, found, unplaced + len(history.operations) - len(operations))
 
 
 def _fate(
-    operation: Operation, bound_ns: int, end_ns: int, halted: Sequence[Span], apart: Sequence[Span]
+    operation: Operation, bound_ns: int, end_ns: int, halted: Sequence[Period], apart: Sequence[Period]
 ) -> tuple[Fate, int]:
     """What became of a request, and how long it waited."""
     began = operation.invoked_ns or 0
@@ -169,10 +169,10 @@ def _fate(
     return ("late" if operation.outcome is Kind.OK else "unanswered"), waited_ns
 
 
-def _apart(session: Process, node: str, timeline: Timeline) -> Sequence[Span]:
+def _apart(session: Process, node: str, timeline: Timeline) -> Sequence[Period]:
     """When this session, called c0, c1, ... there, could not talk with that node; who is not named can talk."""
     client = f"c{session}"
-    return [Span(cut.begin_ns, cut.end_ns) for cut in timeline.partitions((client, node), naming=client)]
+    return [Period(cut.begin_ns, cut.end_ns) for cut in timeline.partitions((client, node), naming=client)]
 
 
 def _nodes(timeline: Timeline) -> tuple[str, ...]:

@@ -17,7 +17,7 @@ from ...histories.values import Value, identity, to_json
 
 
 @dataclass(frozen=True, slots=True)
-class Post:
+class Posted:
     """One message.
 
     Attributes:
@@ -36,11 +36,11 @@ class Post:
     number: int
     past: tuple[int, ...]
 
-    def precedes(self, other: Post) -> bool:
+    def precedes(self, other: Posted) -> bool:
         """Whether it happened before the other."""
         return self.at != other.at and other.past[self.node] >= self.number
 
-    def is_concurrent(self, other: Post) -> bool:
+    def is_concurrent(self, other: Posted) -> bool:
         """Whether neither happened before the other."""
         return self.at != other.at and not self.precedes(other) and not other.precedes(self)
 
@@ -61,13 +61,13 @@ class HappensBefore:
     def __init__(self, trace: Trace) -> None:
         names = dict.fromkeys([*trace.nodes, *(note.node for note in trace)])
         self.nodes = tuple(names)
-        self.posts: list[Post] = []
+        self.posts: list[Posted] = []
         self.deliveries = 0
         self.inapplicable = ""
         self._numbers = {name: number for number, name in enumerate(names)}
-        self._found: dict[Hashable, Post] = {}
-        self._of_node: list[list[Post]] = [[] for _ in names]
-        self._events: list[list[tuple[int, Note, Post]]] = [[] for _ in names]
+        self._found: dict[Hashable, Posted] = {}
+        self._of_node: list[list[Posted]] = [[] for _ in names]
+        self._events: list[list[tuple[int, Note, Posted]]] = [[] for _ in names]
         self._knowledge = [[0] * len(names) for _ in names]
         for at, note in enumerate(trace):
             if note.kind == "posted":
@@ -84,7 +84,7 @@ class HappensBefore:
                 self.inapplicable = self.inapplicable or f"two messages are called {to_json(message)}"
             return
         self._knowledge[node][node] += 1
-        post = Post(at, note, message, node, self._knowledge[node][node], tuple(self._knowledge[node]))
+        post = Posted(at, note, message, node, self._knowledge[node][node], tuple(self._knowledge[node]))
         self._found[identity(message)] = post
         self.posts.append(post)
         self._of_node[node].append(post)
@@ -103,15 +103,15 @@ class HappensBefore:
 
     # --- questions
 
-    def post_of(self, note: Note) -> Post | None:
+    def post_of(self, note: Note) -> Posted | None:
         """The post of the message that a note is about; None when nobody has posted it."""
         return self.find(note.fact("message"))
 
-    def find(self, message: Value) -> Post | None:
+    def find(self, message: Value) -> Posted | None:
         """The post of a message."""
         return self._found.get(identity(message))
 
-    def of_node(self, node: int) -> Sequence[Post]:
+    def of_node(self, node: int) -> Sequence[Posted]:
         """The messages of a node, in its order."""
         return self._of_node[node]
 
@@ -120,9 +120,9 @@ class HappensBefore:
         """How many pairs of messages are ordered."""
         return sum(sum(post.past) - 1 for post in self.posts)
 
-    def path(self, first: Post, last: Post) -> tuple[Note, ...]:
+    def path(self, first: Posted, last: Posted) -> tuple[Note, ...]:
         """How the first happened before the last: posts and deliveries, by way of as few messages as possible."""
-        came: dict[int, tuple[Note, Post]] = {}
+        came: dict[int, tuple[Note, Posted]] = {}
         looked_at = [0] * len(self.nodes)
         queue = deque([last])
         while first.at not in came:
@@ -133,7 +133,7 @@ class HappensBefore:
                     queue.append(earlier)
         return tuple(_along(first, last, came))
 
-    def _before(self, post: Post, looked_at: list[int]) -> Iterator[tuple[Note, Post]]:
+    def _before(self, post: Posted, looked_at: list[int]) -> Iterator[tuple[Note, Posted]]:
         """Posts and deliveries at a message's node before it, the latest first, but for those looked at before."""
         events = self._events[post.node]
         begin = looked_at[post.node]
@@ -142,7 +142,7 @@ class HappensBefore:
         return ((note, earlier) for _, note, earlier in reversed(events[begin:end]))
 
 
-def _along(first: Post, last: Post, came: dict[int, tuple[Note, Post]]) -> Iterator[Note]:
+def _along(first: Posted, last: Posted, came: dict[int, tuple[Note, Posted]]) -> Iterator[Note]:
     """The notes on the way: each post, and the delivery of its message at the node of the next."""
     post = first
     while post.at != last.at:

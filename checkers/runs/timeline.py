@@ -26,7 +26,7 @@ HALTING: Final = frozenset({"crash", "crash-loop", "pause", "forsake"})
 """Faults in which a node handles nothing."""
 
 
-class Span(NamedTuple):
+class Period(NamedTuple):
     """A time from one moment to another, both included."""
 
     begin_ns: int
@@ -37,7 +37,7 @@ class Span(NamedTuple):
         return self.begin_ns <= end_ns and begin_ns <= self.end_ns
 
 
-def is_during(operation: Operation, times: Iterable[Span]) -> bool:
+def is_during(operation: Operation, times: Iterable[Period]) -> bool:
     """Whether an operation was under way in one of these times."""
     end_ns = FOR_EVER if operation.completed_ns is None else operation.completed_ns
     return any(time.meets(operation.invoked_ns or 0, end_ns) for time in times)
@@ -48,7 +48,7 @@ class InForce(NamedTuple):
 
     kind: str
     target: Value
-    time: Span
+    time: Period
 
 
 class Partition(NamedTuple):
@@ -139,8 +139,8 @@ class Timeline:
                 since = begun.pop(place, [])
                 if kind not in {"heal", "crash"}:  # who starts again is up, however often it was to crash
                     since, begun[place] = since[:1], since[1:]
-                found += [InForce(*place, Span(began_ns, now_ns)) for began_ns in since]
-        return found + [InForce(*place, Span(since_ns, FOR_EVER)) for place in begun for since_ns in begun[place]]
+                found += [InForce(*place, Period(began_ns, now_ns)) for began_ns in since]
+        return found + [InForce(*place, Period(since_ns, FOR_EVER)) for place in begun for since_ns in begun[place]]
 
     @property
     def forsaken(self) -> frozenset[Value]:
@@ -155,7 +155,7 @@ class Timeline:
             naming: only partitions that name this one count, if given.
         """
         hits = [
-            InForce(kind, target, Span(time.begin_ns, min(time.end_ns, self.ended_ns + 1)))
+            InForce(kind, target, Period(time.begin_ns, min(time.end_ns, self.ended_ns + 1)))
             for kind, target, time in self.faults
             if kind == "partition" and (not naming or naming in named_by(target))
         ]
@@ -172,25 +172,25 @@ class Timeline:
     # --- nodes
 
     @cached_property
-    def halted(self) -> Mapping[str, Sequence[Span]]:
+    def halted(self) -> Mapping[str, Sequence[Period]]:
         """When a fault kept each node from handling anything, as the history tells it."""
-        found: dict[str, list[Span]] = defaultdict(list)
+        found: dict[str, list[Period]] = defaultdict(list)
         for fault in self.faults:
             if fault.kind in HALTING and isinstance(fault.target, str):
                 found[fault.target].append(fault.time)
         return found
 
     @cached_property
-    def down(self) -> Mapping[str, Sequence[Span]]:
+    def down(self) -> Mapping[str, Sequence[Period]]:
         """When each node was down, as the trace tells it: from a crash until it started again."""
-        found: dict[str, list[Span]] = defaultdict(list)
+        found: dict[str, list[Period]] = defaultdict(list)
         for note in self.evidence.trace.of_kind(*LIFECYCLE):
             times = found[note.node]
             is_down = bool(times) and times[-1].end_ns == FOR_EVER
             if note.kind == "crash" and not is_down:
-                times.append(Span(note.time, FOR_EVER))
+                times.append(Period(note.time, FOR_EVER))
             elif note.kind != "crash" and is_down:
-                times[-1] = Span(times[-1].begin_ns, note.time)
+                times[-1] = Period(times[-1].begin_ns, note.time)
         return found
 
     def most_down(self, until_ns: int) -> int:

@@ -39,7 +39,7 @@ class ViewClash(NamedTuple):
 
 
 @dataclass(frozen=True, eq=False)
-class View:
+class SessionView:
     """What was found out about a view.
 
     Attributes:
@@ -56,7 +56,7 @@ class View:
     clash: ViewClash | None
 
 
-def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[View]:
+def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[SessionView]:
     """The views of a history, one after the other, up to the first that has no order.
 
     Args:
@@ -76,7 +76,7 @@ def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[View]
             return
 
 
-def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | None, Numbers]]) -> Iterator[View]:
+def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | None, Numbers]]) -> Iterator[SessionView]:
     """The views, as the native core finds them: what `Saturation` finds."""
     past, traced = layout.past, layout.traced
     rows = len(traced)
@@ -100,7 +100,7 @@ def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | No
         shown = pairs.reshape(-1, 3)
         shown[:, 2] = by_reader[shown[:, 2]]
         stopped = None if clash is None else ViewClash(clash[0], clash[1], int(by_reader[clash[2]]))
-        yield View(reader, key, shown, stopped)
+        yield SessionView(reader, key, shown, stopped)
 
 
 class _Heads(NamedTuple):
@@ -130,10 +130,10 @@ class Saturation:
         self.dirty: list[int] = []
         self.is_dirty = [False] * len(reader)
 
-    def run(self) -> View:
+    def run(self) -> SessionView:
         """The pairs, and the clash at which it stopped. Near O(m k) for m reads of k chains while reads agree."""
         clash = next((found for found in self._clashes() if found is not None), None)
-        return View(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), clash)
+        return SessionView(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), clash)
 
     def _clashes(self) -> Iterator[ViewClash | None]:
         for at in range(len(self.reader)):

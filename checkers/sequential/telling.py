@@ -13,7 +13,7 @@ from ..causality.paths import Predecessors
 from ..reads_from.reading import Hop, Naming, rows_of
 from ..reads_from.traced import INITIAL, ReadsFrom
 from ..verdict import Anomaly
-from .search import View
+from .search import SessionView
 
 
 class Proof(NamedTuple):
@@ -23,7 +23,7 @@ class Proof(NamedTuple):
     closing: tuple[Hop, ...]
 
 
-def prove(past: CausalOrder, view: View, *, is_causal: bool) -> Proof:
+def prove(past: CausalOrder, view: SessionView, *, is_causal: bool) -> Proof:
     """The links that lead to the clash of a view, which has one. O(rows) for each pair that they rest on."""
     if view.clash is None:
         raise ValueError("a view that has an order has no clash")
@@ -57,7 +57,7 @@ def _links(way: _Way) -> tuple[Hop, ...]:
 class _Ways:
     """Shortest paths in a view; the pairs come last among the edges, in the order in which they were found."""
 
-    def __init__(self, past: CausalOrder, view: View, *, is_causal: bool) -> None:
+    def __init__(self, past: CausalOrder, view: SessionView, *, is_causal: bool) -> None:
         traced = past.traced
         own = np.isin(past.read_edges.after, view.reader)
         if view.key is not None:
@@ -114,7 +114,7 @@ def involved(traced: ReadsFrom, proof: Proof) -> list[int]:
     return rows_of(traced, (*proof.links, *proof.closing))
 
 
-def tell(traced: ReadsFrom, view: View, proof: Proof) -> Anomaly:
+def tell(traced: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
     """The anomaly. Its story names operations by the number of the event that began them."""
     teller = _Teller(traced, view)
     lines = [teller.link(link) for link in proof.links]
@@ -127,7 +127,7 @@ def tell(traced: ReadsFrom, view: View, proof: Proof) -> Anomaly:
 
 
 class _Teller(Naming):
-    def __init__(self, traced: ReadsFrom, view: View) -> None:
+    def __init__(self, traced: ReadsFrom, view: SessionView) -> None:
         super().__init__(traced)
         self.reader = self.session(int(view.reader[0]))
 

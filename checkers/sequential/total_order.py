@@ -9,7 +9,7 @@ from typing import TypeAlias
 from ...histories.trace import Note, Trace
 from ...histories.values import identity
 from ..causality.tell import at, name, tell
-from ..runs.happens_before import HappensBefore, Post
+from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
 Showing: TypeAlias = dict[Hashable, Note]
@@ -39,7 +39,7 @@ class OneOrder:
         )
 
     @staticmethod
-    def _refuted(order: HappensBefore, here: Showing, there: Showing, first: Post, second: Post) -> Refuted:
+    def _refuted(order: HappensBefore, here: Showing, there: Showing, first: Posted, second: Posted) -> Refuted:
         shown = [
             showing[identity(post.message)]
             for showing, posts in ((here, (first, second)), (there, (second, first)))
@@ -74,7 +74,7 @@ def _showings(trace: Trace) -> list[Showing]:
     return list(found.values())
 
 
-def _swapped(common: Sequence[Note], there: Showing, order: HappensBefore) -> tuple[Post, Post] | None:
+def _swapped(common: Sequence[Note], there: Showing, order: HappensBefore) -> tuple[Posted, Posted] | None:
     """Two concurrent messages that are shown here in this order, and there in the other."""
     place = {key: number for number, key in enumerate(there)}
     places = [place[identity(note.fact("message"))] for note in common]

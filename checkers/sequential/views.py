@@ -27,7 +27,7 @@ from ..reads_from.reading import findings, minimal_anomaly, not_applicable, prov
 from ..reads_from.traced import NotApplicable, Outside, ReadsFrom
 from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .search import View, views
+from .search import SessionView, views
 from .telling import involved, prove, tell
 from .witness import Scope, ViewOrder, Views
 
@@ -128,6 +128,6 @@ def _pattern(patterns: Patterns, scope: Scope) -> Pattern | None:
     return (patterns.circular or patterns.overwritten) if scope == "causes" else None
 
 
-def _views(past: CausalOrder, scope: Scope) -> Iterator[View]:
+def _views(past: CausalOrder, scope: Scope) -> Iterator[SessionView]:
     """The views of a history, one after the other, up to the first that has no order."""
     return views(past, is_causal=scope == "causes", by_key=scope == "key")

@@ -20,8 +20,8 @@ from ..causality.paths import Predecessors
 from ..reads_from.reading import Hop
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees, Scope
-from .lists import Lists, Sight
-from .steps import WHYS, Edges, Steps, edges, joined
+from .lists import Sight, WriteLists
+from .steps import WHYS, StepEdges, Steps, edges, joined
 
 LIMIT: Final = 4_000_000
 """How many pairs of writes that no session orders are looked at."""
@@ -95,8 +95,8 @@ def explain(steps: Steps, wanted: Guarantees, scope: Scope, *, limit: int = LIMI
 class _Found:
     """Writes that reads passed over, and the nodes that stand for beginnings of lists."""
 
-    conflicts: Edges
-    beginnings: Edges
+    conflicts: StepEdges
+    beginnings: StepEdges
     row: Numbers
 
 
@@ -104,7 +104,7 @@ def _passed_over(sight: Sight, limit: int) -> _Found:
     steps = sight.steps
     node = steps.writers.node
     read, member = sight.beside()
-    conflicts, beginnings, rows = [_to_source(sight, node[member], read)], list[Edges](), [steps.row]
+    conflicts, beginnings, rows = [_to_source(sight, node[member], read)], list[StepEdges](), [steps.row]
     first = steps.size
     for lists in sight.lists():
         passed = sight.passed_over(lists, limit)
@@ -118,14 +118,14 @@ def _passed_over(sight: Sight, limit: int) -> _Found:
     return _Found(joined(*conflicts), joined(nothing, *beginnings), np.concatenate(rows))
 
 
-def _to_source(sight: Sight, before: Numbers, read: Numbers) -> Edges:
+def _to_source(sight: Sight, before: Numbers, read: Numbers) -> StepEdges:
     """From what a read passed over to what it returned; to -1 where that was there at first."""
     source = sight.traced.reads[read, 2]
     after = np.where(source == INITIAL, -1, sight.steps.writers.node[np.maximum(source, 0)])
     return edges(before, after, "conflict", read)
 
 
-def _beginnings(lists: Lists, node: Numbers, first: int) -> Edges:
+def _beginnings(lists: WriteLists, node: Numbers, first: int) -> StepEdges:
     here = first + np.arange(lists.size)
     goes_on = np.ones(lists.size, dtype=np.bool_)
     goes_on[lists.begin] = False
@@ -135,7 +135,7 @@ def _beginnings(lists: Lists, node: Numbers, first: int) -> Edges:
     )
 
 
-def _arbitrate(sight: Sight, visible: Edges, found: _Found, scope: Scope) -> Outcome:
+def _arbitrate(sight: Sight, visible: StepEdges, found: _Found, scope: Scope) -> Outcome:
     """One order of writes that all conflicts allow, or one for those of each session."""
     steps, traced = sight.steps, sight.traced
     demanded = joined(visible, steps.arbitrated(sight.wanted), found.beginnings)
@@ -150,7 +150,7 @@ def _arbitrate(sight: Sight, visible: Edges, found: _Found, scope: Scope) -> Out
     while todo:
         readers = todo.pop()
         part = np.isin(reader, readers)
-        chosen = joined(demanded, Edges(*(column[part] for column in found.conflicts)))
+        chosen = joined(demanded, StepEdges(*(column[part] for column in found.conflicts)))
         precedence = Precedence(len(found.row), [(chosen.before, chosen.after)])
         order = precedence.order
         if precedence.is_cyclic:
@@ -183,7 +183,9 @@ def _views(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
     return [] if any(len(each) == len(readers) for each in found) else found
 
 
-def _cycle(steps: Steps, visible: Edges, chosen: Edges, order: Numbers, row: Numbers) -> tuple[tuple[Hop, ...], Ways]:
+def _cycle(
+    steps: Steps, visible: StepEdges, chosen: StepEdges, order: Numbers, row: Numbers
+) -> tuple[tuple[Hop, ...], Ways]:
     """A short cycle of the chosen edges, and how the writes in it that reads passed over came to be seen."""
     cycle = Predecessors(len(row), chosen.before, chosen.after).cycle(order)
     hops = tuple(_hops(steps, chosen, cycle, row))
@@ -192,12 +194,12 @@ def _cycle(steps: Steps, visible: Edges, chosen: Edges, order: Numbers, row: Num
     return hops, tuple(dict.fromkeys(seen))
 
 
-def _overlooked(steps: Steps, visible: Edges, writer: int, read: int) -> tuple[tuple[Hop, ...], Ways]:
+def _overlooked(steps: Steps, visible: StepEdges, writer: int, read: int) -> tuple[tuple[Hop, ...], Ways]:
     """No cycle, and how a read of the initial value came to see a write."""
     return (), (_way(steps, visible, Predecessors(steps.size, visible.before, visible.after), writer, read),)
 
 
-def _way(steps: Steps, visible: Edges, ways: Predecessors, writer: int, read: int) -> tuple[Hop, ...]:
+def _way(steps: Steps, visible: StepEdges, ways: Predecessors, writer: int, read: int) -> tuple[Hop, ...]:
     """A shortest way on which a write came to be seen by a read that did not return it."""
     begin, end = int(steps.writers.node[writer]), int(steps.readers.node[steps.traced.reads[read, 0]])
     path = ways.path(begin, end)
@@ -206,7 +208,7 @@ def _way(steps: Steps, visible: Edges, ways: Predecessors, writer: int, read: in
     return tuple(_hops(steps, visible, path, steps.row))
 
 
-def _hops(steps: Steps, chosen: Edges, path: list[int], row: Numbers) -> list[Hop]:
+def _hops(steps: Steps, chosen: StepEdges, path: list[int], row: Numbers) -> list[Hop]:
     """A path or a cycle of edges as steps from one transaction to another, without the nodes that stand for several."""
     is_own = np.zeros(len(row), dtype=np.bool_)
     for kept in (steps.readers, steps.writers):

@@ -32,7 +32,7 @@ class TooMany(Exception):
 
 
 @dataclass(frozen=True, eq=False)
-class Lists:
+class WriteLists:
     """Flat, group by group, a group for each key and chain.
 
     Attributes:
@@ -104,7 +104,7 @@ class Sight:
         readers = len(steps.readers.rows)
         self.limits = clocks[:readers] if readers else np.zeros((0, 2 * self.lanes), dtype=np.int32)
 
-    def lists(self) -> tuple[Lists, Lists]:
+    def lists(self) -> tuple[WriteLists, WriteLists]:
         """What sessions wrote, and what they read."""
         traced = self.traced
         writer, key = traced.writes.T
@@ -149,7 +149,7 @@ class Sight:
         kept = (member != source[read]) & (member != reader[read])
         return read[kept], member[kept]
 
-    def passed_over(self, lists: Lists, limit: int) -> PassedOver:
+    def passed_over(self, lists: WriteLists, limit: int) -> PassedOver:
         """What the lists hold that reads saw and did not return. O(reads sessions log n), and single ones up to a limit.
 
         Raises:
@@ -172,7 +172,7 @@ class Sight:
             limit -= len(found[-1].single)
         return PassedOver(*map(np.concatenate, zip(*found, strict=True)))
 
-    def _last(self, lists: Lists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:  # noqa: ARG002  # as _all
+    def _last(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:  # noqa: ARG002  # as _all
         """Of ordered ones the last: the others come before it."""
         reader, _, source = self.traced.reads[read].T
         at = end - 1
@@ -182,7 +182,7 @@ class Sight:
         kept &= lists.member[np.maximum(at, 0)] != source
         return PassedOver(read[kept], at[kept], nothing, nothing)
 
-    def _all(self, lists: Lists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:
+    def _all(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:
         """All but what was returned, and the reader's own: a beginning of the list, and what is left between these."""
         reader, _, source = self.traced.reads[read].T
         begin = lists.begin[group]
@@ -203,7 +203,7 @@ class Sight:
         return PassedOver(read[owner], single, read[prefix], low[prefix] - 1)
 
 
-def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ordered: bool) -> Lists:
+def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ordered: bool) -> WriteLists:
     """Each write once, where it stands first."""
     order = np.lexsort((at, member, chain, key))
     key, chain, at, member = key[order], chain[order], at[order], member[order]
@@ -215,7 +215,7 @@ def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ord
     key, chain, at, member = key[order], chain[order], at[order], member[order]
     starts = np.append(True, (key[1:] != key[:-1]) | (chain[1:] != chain[:-1]))[: len(key)]
     begin = np.flatnonzero(starts)
-    return Lists(np.cumsum(starts) - 1, begin, at, member, key[begin], chain[begin], is_ordered)
+    return WriteLists(np.cumsum(starts) - 1, begin, at, member, key[begin], chain[begin], is_ordered)
 
 
 def _spans(first: Numbers, beyond: Numbers) -> tuple[Numbers, Numbers]:

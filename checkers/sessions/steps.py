@@ -28,7 +28,7 @@ Why: TypeAlias = Literal["wr", "own", "together", "carry", "joined", "gather", "
 WHYS: Final[tuple[Why, ...]] = ("wr", "own", "together", "carry", "joined", "gather", "conflict")
 
 
-class Edges(NamedTuple):
+class StepEdges(NamedTuple):
     """Edges between nodes. `why` numbers WHYS, `read` is a row of the reads that they are there because of, or -1."""
 
     before: Numbers
@@ -37,16 +37,16 @@ class Edges(NamedTuple):
     read: Numbers
 
 
-def edges(before: Numbers, after: Numbers, why: Why, read: Numbers | None = None) -> Edges:
+def edges(before: Numbers, after: Numbers, why: Why, read: Numbers | None = None) -> StepEdges:
     """Edges for one reason; those that begin nowhere (below 0) are left out."""
     has = before >= 0
     cause = np.full(len(before), -1) if read is None else read
-    return Edges(before[has], after[has], np.full(int(has.sum()), WHYS.index(why)), cause[has])
+    return StepEdges(before[has], after[has], np.full(int(has.sum()), WHYS.index(why)), cause[has])
 
 
-def joined(*parts: Edges) -> Edges:
+def joined(*parts: StepEdges) -> StepEdges:
     """All of them."""
-    return Edges(*(np.concatenate(column) for column in zip(*parts, strict=True)))
+    return StepEdges(*(np.concatenate(column) for column in zip(*parts, strict=True)))
 
 
 @dataclass(frozen=True, eq=False)
@@ -112,7 +112,7 @@ class Steps:
 
     # --- edges
 
-    def visible(self, wanted: Guarantees) -> Edges:
+    def visible(self, wanted: Guarantees) -> StepEdges:
         """The edges of which the paths from writes to reads are the least visibility."""
         readers, writers = self.readers, self.writers
         reader, _, source = self.traced.reads.T
@@ -131,7 +131,7 @@ class Steps:
             parts.append(self._following())
         return joined(*parts)
 
-    def arbitrated(self, wanted: Guarantees) -> Edges:
+    def arbitrated(self, wanted: Guarantees) -> StepEdges:
         """What arbitration demands besides, in the weak forms: it has to contain all paths among writes."""
         nothing = np.zeros(0, dtype=np.int64)
         parts = [edges(nothing, nothing, "gather")]
@@ -141,15 +141,15 @@ class Steps:
             parts.append(self._following())
         return joined(*parts)
 
-    def _gathered(self, kept: RowsOfKind) -> Edges:
+    def _gathered(self, kept: RowsOfKind) -> StepEdges:
         """From each one, and from those so far, to those so far with it."""
         before = np.concatenate((kept.node[kept.sum_rows], kept.so_far[kept.sum_rows]))
         return edges(before, np.concatenate((kept.sums, kept.sums)), "gather")
 
-    def _ordered(self) -> Edges:
+    def _ordered(self) -> StepEdges:
         return edges(self.writers.so_far[self.writers.rows], self.writers.node[self.writers.rows], "together")
 
-    def _following(self) -> Edges:
+    def _following(self) -> StepEdges:
         readers, writers = self.readers, self.writers
         before = readers.with_it[writers.rows], np.where(self.traced.is_definite, -1, readers.node)[writers.rows]
         return joined(*(edges(each, writers.node[writers.rows], "joined") for each in before))

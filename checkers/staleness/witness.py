@@ -27,7 +27,7 @@ the last of those that the witness names."""
 _IS_WRITE: Final = frozenset({"w", ":w"})
 
 
-class Told(NamedTuple):
+class Access(NamedTuple):
     """What an operation says of its one register: what it saw there of others, and what it left there (in a tuple)."""
 
     key: Value
@@ -208,22 +208,22 @@ def observed(operation: Operation, history: History) -> Operation:
     return replace(operation, result=tuple(step for step in steps if step[0] in _IS_WRITE or step[2] is not None))
 
 
-def tell(operation: Operation) -> Told:
+def tell(operation: Operation) -> Access:
     """What an operation says of its register; a pending read says nothing of what it saw."""
     is_ok = operation.outcome is Kind.OK and not isinstance(operation.result, Missing)
     if operation.action in READS:
-        return Told(operation.key, (operation.result,) if is_ok else (), ())  # type: ignore[arg-type]
+        return Access(operation.key, (operation.result,) if is_ok else (), ())  # type: ignore[arg-type]
     if operation.action in WRITES:
-        return Told(operation.key, (), (operation.argument,))
+        return Access(operation.key, (), (operation.argument,))
     if operation.action == "delete":
-        return Told(operation.key, (), (None,))
+        return Access(operation.key, (), (None,))
     if operation.action == "cas":
         pair: Any = operation.argument
-        return Told(operation.key, (pair[0],), (pair[1],))
+        return Access(operation.key, (pair[0],), (pair[1],))
     return _tell_steps(operation.result if is_ok else operation.argument, is_ok=is_ok)
 
 
-def _tell_steps(steps: Any, *, is_ok: bool) -> Told:
+def _tell_steps(steps: Any, *, is_ok: bool) -> Access:
     """All steps that say something have one key; what it read after it had written was its own."""
     register, seen, left = None, list[Value](), tuple[Value, ...]()
     for kind, key, value in steps:
@@ -232,7 +232,7 @@ def _tell_steps(steps: Any, *, is_ok: bool) -> Told:
         elif is_ok:
             register = key
             seen += () if left else (value,)
-    return Told(register, tuple(seen), left)
+    return Access(register, tuple(seen), left)
 
 
 def span(operation: Operation, history: History, delta_ns: int | None) -> tuple[int, int]:

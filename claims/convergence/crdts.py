@@ -9,12 +9,12 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 from ...checkers.convergence.spread import TakenInEverywhere
 from ...checkers.convergence.states import StronglyConvergent
-from ...checkers.crdt.counters import Counter
+from ...checkers.crdt.counters import SumOfSeen
 from ...checkers.crdt.lists import StrongList
 from ...checkers.crdt.maps import EachKey
 from ...checkers.crdt.noted import CrdtChecker, Lawful, Specified
 from ...checkers.crdt.registers import LastWriterWins, MultiValue
-from ...checkers.crdt.sets import AddWins, ObservedRemove, TwoPhase
+from ...checkers.crdt.sets import AddWins, ObservedRemove, RemovedForGood
 from ...checkers.verdict import on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
@@ -151,13 +151,13 @@ COUNTER_KILLERS: Final = ("merge-adds", "applies-twice", "ignores-gaps")
 LWW_KILLERS: Final = ("tie-by-arrival", "lagging-clock")
 
 TYPES: Final[Mapping[str, Type]] = {
-    "g-counter": Type("G-counter", "the sum of all increments", Counter(), COUNTER_KILLERS),
-    "pn-counter": Type("PN-counter", "the sum of all increments and decrements", Counter(), COUNTER_KILLERS),
+    "g-counter": Type("G-counter", "the sum of all increments", SumOfSeen(), COUNTER_KILLERS),
+    "pn-counter": Type("PN-counter", "the sum of all increments and decrements", SumOfSeen(), COUNTER_KILLERS),
     "g-set": Type("G-set", "all elements that were added", AddWins(), ("merge-replaces",)),
     "2p-set": Type(
         "2P-set",
         "the elements that were added and never removed, and only what it shows can be removed there",
-        TwoPhase(),
+        RemovedForGood(),
         ("merge-revives", "removes-what-is-not-there"),
     ),
     "or-set": Type(

@@ -27,7 +27,7 @@ from ..consensus.risks import consensus_bound_ns, leader_changes, leader_crashes
 from ..parameters import USUAL_FAULTS, client_timeout_ns
 from .checkers.primary import EndsAsPrimary, PastStates
 from .checkers.reading_replicas import AnswersWithoutPrimary, ClientsSurvive, SearchMatchesGet
-from .registers import Shelf, reflects_recent_writes, reflects_writes
+from .registers import ProductModel, reflects_recent_writes, reflects_writes
 from .risks import behind_primary_at_heal, states_of_latecomers
 from .shopping import Shopping
 
@@ -74,7 +74,7 @@ SYSTEM: Final = System(
         first=Invocation("add", "p1", ("Laptop", 999, 2)),
         write=Invocation("add", "p1", ("Laptop", 999, 1)),
         read=Invocation("get", "p1"),
-        model=Shelf(),
+        model=ProductModel(),
     ),
 )
 

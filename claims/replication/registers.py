@@ -22,7 +22,7 @@ STOCK: Final = 2
 """The place of the stock; whoever adds or updates a product sets it."""
 
 
-class Shelf:
+class ProductModel:
     """A model of products that are added and looked at."""
 
     actions = frozenset({"add", "get"})

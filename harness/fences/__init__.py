@@ -27,7 +27,7 @@ from ...histories.errors import NondeterministicRun
 from ..plan import Plan
 from ..randomness import stream
 from .guarded import GUARDED, Guarded, Guest
-from .sites import Call, call_of
+from .sites import CallSite, call_of
 
 Guard = Callable[..., Any]
 
@@ -62,7 +62,7 @@ class _Fence:
         self._plan = plan
         self._luck: dict[str, Random] = {}
 
-    def answer(self, thing: Guarded, original: Guard, call: Call) -> Guard:
+    def answer(self, thing: Guarded, original: Guard, call: CallSite) -> Guard:
         """What is called in the place of the original.
 
         Raises:

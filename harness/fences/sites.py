@@ -15,7 +15,7 @@ LIBRARY: Final = sysconfig.get_paths()["stdlib"]
 
 
 @dataclass(frozen=True, slots=True)
-class Call:
+class CallSite:
     """A call from the code of a participant.
 
     Attributes:
@@ -28,7 +28,7 @@ class Call:
     site: str
 
 
-def call_of(frame: FrameType) -> Call | None:
+def call_of(frame: FrameType) -> CallSite | None:
     """The call that came from this frame; None when no participant is to blame.
 
     The innermost frame of the harness decides: where a life calls a handler, or a factory is called, everything further in
@@ -55,12 +55,12 @@ def _module_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__", ""))
 
 
-def _call(frame: FrameType, site: str) -> Call | None:
+def _call(frame: FrameType, site: str) -> CallSite | None:
     """By whom it is, if the frame of the harness calls code of a participant."""
     for name in ("self", "life"):
         who: Any = frame.f_locals.get(name)
         if hasattr(who, "address") and hasattr(who, "clock"):  # a life or a machine
-            return Call(who.address, who.clock, site)
+            return CallSite(who.address, who.clock, site)
     return None
 
 

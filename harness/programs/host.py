@@ -21,11 +21,11 @@ from .child import Launch
 from .command import resolved
 from .governor import Governor, Saying
 from .node import ProgramNode
-from .observed import Observed
+from .observed import KernelObserved
 from .preloaded import Preloaded
 from .real_time import Pace, Paced
 
-VIRTUAL: Final[Mapping[str, type[Governor]]] = {"says": Saying, "preload": Preloaded, "kernel": Observed}
+VIRTUAL: Final[Mapping[str, type[Governor]]] = {"says": Saying, "preload": Preloaded, "kernel": KernelObserved}
 
 
 class Programs:

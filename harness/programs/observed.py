@@ -17,7 +17,7 @@ PAUSE_MIN_S: Final = 0.0001
 PAUSE_MAX_S: Final = 0.005
 
 
-class Observed(Governor):
+class KernelObserved(Governor):
     """It is done when all threads wait, twice in a row, and none has run in between: one look could miss a handover."""
 
     _waits: Sequence[Wait] = ()

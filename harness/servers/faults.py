@@ -19,7 +19,7 @@ from ...impl.node import SECOND
 from ..faults import FAULTS
 from ..plan import LEADER, Fault
 from ..randomness import Luck, stream
-from ..simulator.rules import Partition
+from ..simulator.rules import PartitionRule
 from .clocks import libfaketime
 from .disks import why_no_lazyfs
 from .loss import LossyNetwork, why_no_loss
@@ -152,7 +152,7 @@ async def _late(sent: float, amount_ns: int) -> None:
 
 
 def _partition(world: ServerWorld, fault: Fault) -> Ending:
-    cut = Partition(fault, world.nodes)
+    cut = PartitionRule(fault, world.nodes)
     links = frozenset((one, other) for one, other in permutations(world.nodes, 2) if cut.hits(one, other))
     if fault.mode == "slow":
         return world.network.proxy.obstruct(Obstacle(links, lambda _, sent: _late(sent, fault.amount_ns)))

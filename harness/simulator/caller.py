@@ -21,7 +21,7 @@ INVOKE, OK, INFO = Kind.INVOKE, Kind.OK, Kind.INFO
 """Looking up a member of an enumeration costs as much as sending a message; here it is done once."""
 
 
-class OpenOperation(msgspec.Struct, frozen=True):
+class UnderWay(msgspec.Struct, frozen=True):
     """An operation that has begun; `hurt` says whether a fault was in force then."""
 
     action: str
@@ -53,7 +53,7 @@ class Caller(Session):
         self._number = operations[0].client
         super().__init__(network, f"c{self._number}", network.kernel.variant.client)
         self._front, self._operations, self._clients, self._finished = front, deque(operations), clients, finished
-        self._open: OpenOperation | None = None
+        self._open: UnderWay | None = None
         self._deadline = 0
         self._drops_late = network.kernel.variant.drops_late
         self._watched = False
@@ -93,7 +93,7 @@ class Caller(Session):
             return
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
-        self._open = OpenOperation(planned.action, key, kernel.in_force > 0)
+        self._open = UnderWay(planned.action, key, kernel.in_force > 0)
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
         self._deadline = kernel.now + kernel.plan.client_timeout_ns
         if not self._watched:

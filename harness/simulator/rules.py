@@ -127,7 +127,7 @@ class HeavyTail(Delaying):
         return self._quantiles[TAIL.of(further(luck))]
 
 
-class Partition(Rule):
+class PartitionRule(Rule):
     """No message crosses from one side to another, or goes along a link that is cut: here it is dropped.
 
     A node that is on no side is on one more, also one that joins meanwhile. A client that is on no side stands with the node
@@ -162,7 +162,7 @@ class Partition(Rule):
         return True
 
 
-class Jam(Partition):
+class Jam(PartitionRule):
     """A partition that holds messages until its end, when their fate is decided anew; other rules may hit them then."""
 
     turn = Turn.HOLD
@@ -184,7 +184,7 @@ class Jam(Partition):
             self._decide(flight)
 
 
-class Slowdown(Partition):
+class Slowdown(PartitionRule):
     """A partition that messages cross, `amount_ns` late."""
 
     turn = Turn.DELAY

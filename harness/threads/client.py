@@ -20,7 +20,7 @@ from ...histories.values import freeze, to_json
 from ...specs.model import Call, Model, acknowledgements
 from ...specs.objects import model_named
 from ..randomness import Luck, stream
-from .plan import Asked, draw
+from .plan import ThreadOperation, draw
 from .subject import Subject
 
 
@@ -77,7 +77,7 @@ def exercise(
         return weighed(assess(history, model=held).verdict, history, answers, reads=reads)
 
 
-def _use(used: Subject, recorder: Recorder, turns: Sequence[Asked]) -> list[str]:
+def _use(used: Subject, recorder: Recorder, turns: Sequence[ThreadOperation]) -> list[str]:
     """What came back to one client; what went wrong stands in the history, and it goes on."""
     answers = []
     for asked in turns:

@@ -10,7 +10,7 @@ from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.values import Value
 from ...specs.model import Call
 from ..fences.garbage import collector_paused
-from .plan import Asked, Switch
+from .plan import Switch, ThreadOperation
 from .points import Place, within
 from .scheduler import Scheduler
 from .subject import Subject
@@ -27,7 +27,7 @@ class Raised:
         where: in which line of the user.
     """
 
-    asked: Asked
+    asked: ThreadOperation
     error: BaseException
     where: str
 
@@ -59,7 +59,7 @@ class StressRun:
     away: str = ""
 
 
-def execute(subject: Subject, program: Sequence[Asked], scheduler: Scheduler) -> StressRun:
+def execute(subject: Subject, program: Sequence[ThreadOperation], scheduler: Scheduler) -> StressRun:
     """Run a program on a new object; locks have to be `disguised`.
 
     Raises:
@@ -102,7 +102,7 @@ class _Run:
             self._end_if_over(problem)
             self._problem = problem
 
-    def body(self, turns: Sequence[tuple[int, Asked]]) -> Callable[[Thread], None]:
+    def body(self, turns: Sequence[tuple[int, ThreadOperation]]) -> Callable[[Thread], None]:
         """What one thread does."""
 
         def body(thread: Thread) -> None:
@@ -113,7 +113,7 @@ class _Run:
 
         return body
 
-    def _perform(self, thread: Thread, asked: Asked) -> bool:
+    def _perform(self, thread: Thread, asked: ThreadOperation) -> bool:
         """Perform and record one operation; False when its thread must not go on."""
         call = Call(asked.action, asked.key, asked.argument)
         self._record(asked, Kind.INVOKE, value=MISSING if asked.argument is None else asked.argument)
@@ -139,7 +139,7 @@ class _Run:
         if self.scheduler.is_closed:
             raise error
 
-    def _raised(self, asked: Asked, error: BaseException) -> bool:
+    def _raised(self, asked: ThreadOperation, error: BaseException) -> bool:
         place = self.scheduler.points.raised(error)
         raised = Raised(asked, error, f" {within(place)}" if place else "")
         if type(error) in self.subject.refusals.get(asked.action, ()):
@@ -152,7 +152,9 @@ class _Run:
         self.found.raised.append(raised)
         return False
 
-    def _record(self, asked: Asked, kind: Kind, *, value: Value | Missing = MISSING, error: str | None = None) -> None:
+    def _record(
+        self, asked: ThreadOperation, kind: Kind, *, value: Value | Missing = MISSING, error: str | None = None
+    ) -> None:
         self.found.events.append(
             Event(
                 index=len(self.found.events),

@@ -49,7 +49,7 @@ class Waiter(Protocol):
         """Where that frame is in the code of the object."""
         ...
 
-    def wait_for(self, lock: Lock, timeout_s: float | None) -> bool:
+    def wait_for(self, lock: VisibleLock, timeout_s: float | None) -> bool:
         """Let others run until the lock is free; False when the time is over."""
         ...
 
@@ -61,7 +61,7 @@ class Waiter(Protocol):
         """Start a thread that is under control, too; answers what `begin` does."""
         ...
 
-    def held_to_the_end(self) -> Lock:
+    def held_to_the_end(self) -> VisibleLock:
         """A lock that is free when the thread has ended."""
         ...
 
@@ -73,7 +73,7 @@ SKIPPED: Final = [0.0]
 """The seconds that threads under control have slept or waited, without anybody having spent them."""
 
 
-class Lock:
+class VisibleLock:
     """`threading.Lock`, with which a thread under control waits where the scheduler sees it.
 
     Attributes:
@@ -163,8 +163,8 @@ def sentinel() -> Any:
 
 
 DISGUISES: Final[Sequence[tuple[Any, Any]]] = (
-    (REAL_LOCK, Lock),
-    (threading.Lock, Lock),
+    (REAL_LOCK, VisibleLock),
+    (threading.Lock, VisibleLock),
     (threading.RLock, threading._RLock),  # noqa: SLF001  # the reentrant lock in Python, which stands on a plain one
     (REAL_SLEEP, sleep),
     (REAL_MONOTONIC, monotonic),
@@ -179,7 +179,7 @@ DISGUISES: Final[Sequence[tuple[Any, Any]]] = (
 NAMED: Final = {id(real): other for real, other in DISGUISES if real is not None}
 
 MADE: Final[Mapping[type, Callable[[], Any]]] = {
-    type(REAL_LOCK()): Lock,
+    type(REAL_LOCK()): VisibleLock,
     type(threading.RLock()): threading._RLock,  # noqa: SLF001  # as above
     queue.SimpleQueue: queue._PySimpleQueue,  # type: ignore[attr-defined]  # noqa: SLF001  # as above
 }

@@ -15,7 +15,7 @@ from ..plan import plain, read_as
 from .subject import Subject
 
 
-class Asked(msgspec.Struct, frozen=True, omit_defaults=True):
+class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     """One operation of a plan.
 
     Attributes:
@@ -65,7 +65,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     model: str
     calls: dict[str, str] = {}
     invoke: str = ""
-    operations: tuple[Asked, ...] = ()
+    operations: tuple[ThreadOperation, ...] = ()
     switches: tuple[Switch, ...] = ()
     anomaly: str = ""
 
@@ -109,7 +109,7 @@ BURST: Final = 16
 """So many values are put into an object without taking any out, to learn how it refuses when it is full."""
 
 
-def draw(subject: Subject, dice: Dice, *, threads: int, operations: int) -> tuple[Asked, ...]:
+def draw(subject: Subject, dice: Dice, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
     """A program for so many threads, of one to so many operations each; values are unique."""
     values = count(1)
     keys = KEYS[: 1 + dice.below(2)] if KEYED & subject.model.actions else (None,)
@@ -121,14 +121,14 @@ def draw(subject: Subject, dice: Dice, *, threads: int, operations: int) -> tupl
     return (*drawn, *final_reads(subject, keys, len(drawn)))
 
 
-def of_action(subject: Subject, action: str, thread: int, key: str | None, number: int) -> Asked:
+def of_action(subject: Subject, action: str, thread: int, key: str | None, number: int) -> ThreadOperation:
     """An operation with a value that no other has; a cas expects the value before it."""
     argument: Any = None
     if action == "cas":
         argument = (_value(subject, number - 1), _value(subject, number))
     elif action in acknowledgements(subject.model) and action != "delete" and action not in subject.plain:
         argument = _value(subject, number)
-    return Asked(thread, action, key, argument)
+    return ThreadOperation(thread, action, key, argument)
 
 
 def _value(subject: Subject, number: int) -> Any:
@@ -138,16 +138,16 @@ def _value(subject: Subject, number: int) -> Any:
     return number or None
 
 
-def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) -> Iterator[Asked]:
+def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) -> Iterator[ThreadOperation]:
     """What tells the end: each action that answers, once if it changes nothing, else until nothing can be left."""
     for key in keys:
         for action in subject.actions:
             if action not in acknowledgements(subject.model):
                 times = 1 if is_pure(subject.model, Call(action, key), 1) else taken_max
-                yield from (Asked(0, action, key, last=True) for _ in range(times))
+                yield from (ThreadOperation(0, action, key, last=True) for _ in range(times))
 
 
-def rehearsals(subject: Subject) -> Iterator[tuple[Asked, ...]]:
+def rehearsals(subject: Subject) -> Iterator[tuple[ThreadOperation, ...]]:
     """What one thread asks for alone: every action in turn, until nothing is left; then as much as an object has to hold."""
     adds = [action for action in subject.actions if action in acknowledgements(subject.model)]
     answers = [action for action in subject.actions if action not in adds]

@@ -16,7 +16,7 @@ from threading import Semaphore
 from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any, Final, TypeAlias
 
-from .locks import Lock, Visible
+from .locks import Visible, VisibleLock
 from .points import codes, is_own, is_own_module
 
 THINGS_MAX: Final = 2_000
@@ -82,7 +82,7 @@ class Surroundings:
 
     def _visit(self, thing: Any) -> None:
         match thing:
-            case Lock():
+            case VisibleLock():
                 self._restores.append(functools.partial(thing.reset, is_taken=thing.locked()))
             case type() if is_own_module(thing.__module__):
                 self._keep(functools.partial(_attributes, thing), functools.partial(_set_attributes, thing))

@@ -13,7 +13,7 @@ from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import UsageError
 from ...histories.event import Event, Kind, Missing
 from .execution import Raised, StressRun, described, execute
-from .plan import Asked, Script, StressPlan, Switch, rehearsals, script_of, thread_name
+from .plan import Script, StressPlan, Switch, ThreadOperation, rehearsals, script_of, thread_name
 from .points import Points
 from .scheduler import Scheduler
 from .shrink import minimal
@@ -58,14 +58,14 @@ class Testbed:
     blank: StressPlan
     surroundings: Surroundings
 
-    def run(self, operations: Sequence[Asked], script: Script, *, is_usual: bool = False) -> JudgedRun:
+    def run(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> JudgedRun:
         """Run these operations, and check what the threads saw; `is_usual` as for a scheduler."""
         execution = self._execute(operations, script, is_usual=is_usual)
         verdict = check(execution, self.subject.model, self.wait_alone)
         plan = replace(self.blank, operations=tuple(operations), switches=tuple(execution.switches))
         return JudgedRun(plan, execution, verdict)
 
-    def _execute(self, operations: Sequence[Asked], script: Script, *, is_usual: bool = False) -> StressRun:
+    def _execute(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> StressRun:
         self.surroundings.restore()
         return execute(self.subject, operations, Scheduler(script, self.points, is_usual=is_usual))
 
@@ -97,7 +97,7 @@ class Testbed:
                 break
         return seen
 
-    def _rehearsed(self, program: Sequence[Asked]) -> JudgedRun:
+    def _rehearsed(self, program: Sequence[ThreadOperation]) -> JudgedRun:
         mistakes: list[Raised] = []
         while True:
             seen = self.run(program, lambda _operation, _step, _threads: None)
@@ -159,9 +159,11 @@ class Testbed:
         return seen._replace(plan=replace(seen.plan, switches=switches, anomaly=anomaly.kind), verdict=verdict)
 
 
-def _again(event: Event, *, thread: int, last: bool = False) -> Asked:
+def _again(event: Event, *, thread: int, last: bool = False) -> ThreadOperation:
     """What an invocation asked for, for another run."""
-    return Asked(thread, event.action, event.key, None if isinstance(event.value, Missing) else event.value, last)
+    return ThreadOperation(
+        thread, event.action, event.key, None if isinstance(event.value, Missing) else event.value, last
+    )
 
 
 def noted(seen: JudgedRun, note: str) -> JudgedRun:
@@ -170,7 +172,7 @@ def noted(seen: JudgedRun, note: str) -> JudgedRun:
     return seen._replace(verdict=dataclasses.replace(seen.verdict, notes=(*seen.verdict.notes, note)))
 
 
-def _schedule(operations: Sequence[Asked], switches: Sequence[Switch]) -> list[str]:
+def _schedule(operations: Sequence[ThreadOperation], switches: Sequence[Switch]) -> list[str]:
     """Who stopped where, in order."""
     if len({asked.thread for asked in operations}) == 1:
         return []

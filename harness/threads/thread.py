@@ -10,7 +10,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
-from .locks import REAL_LOCK, SKIPPED, WAITERS, Begin, Lock, launch
+from .locks import REAL_LOCK, SKIPPED, WAITERS, Begin, VisibleLock, launch
 from .plan import thread_name
 from .points import Place, Point, Points, within
 from .tracing import told_of_calls
@@ -62,10 +62,10 @@ class Thread:
         self.number, self._scheduler, self._body = number, scheduler, body
         self.identity = self._native = 0
         self.operation, self.step = number if number < 0 else BETWEEN, 0
-        self.lock: Lock | None = None
+        self.lock: VisibleLock | None = None
         self.patience_s: float | None = None
         self.is_done = self.is_away = self._is_watched = False
-        self._ends: list[Lock] = []
+        self._ends: list[VisibleLock] = []
         self._grace = 0
         self._turn, self._end = REAL_LOCK(), REAL_LOCK()
         self._turn.acquire()
@@ -105,7 +105,7 @@ class Thread:
         """Where that frame is in the code of the object."""
         return self._scheduler.points.innermost(frame)
 
-    def wait_for(self, lock: Lock, timeout_s: float | None) -> bool:
+    def wait_for(self, lock: VisibleLock, timeout_s: float | None) -> bool:
         """Let others run until the lock is free; False when the time is over."""
         self.lock, self.patience_s = lock, timeout_s
         self._scheduler.leave(self)
@@ -127,9 +127,9 @@ class Thread:
         """Start a thread of the object, which is under control, too; answers what `begin` does."""
         return self._scheduler.adopt(function).start(begin)
 
-    def held_to_the_end(self) -> Lock:
+    def held_to_the_end(self) -> VisibleLock:
         """A lock that is free when the thread has ended: others join it by that."""
-        lock = Lock()
+        lock = VisibleLock()
         lock.ends = str(self)
         self._ends.append(lock)
         return lock
@@ -228,7 +228,7 @@ def stuck(thread: Thread, frame: FrameType | None, points: Points) -> Stuck:
     return Stuck(f"{thread} waits {where} for {_taken(thread.lock, thread)}", is_locked_out=True)
 
 
-def _taken(lock: Lock, waiter: Thread) -> str:
+def _taken(lock: VisibleLock, waiter: Thread) -> str:
     """`a lock that thread 1 took in read at bank.py:17 (with self.lock:)`."""
     if lock.ends:
         return f"{lock.ends} to end"

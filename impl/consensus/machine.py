@@ -17,7 +17,7 @@ class Outcome(NamedTuple):
     refused: bool = False
 
 
-class Session(NamedTuple):
+class LastCommand(NamedTuple):
     """A client's last command: its number, where in the log it was, and what it gave."""
 
     msg_id: int
@@ -40,7 +40,7 @@ class StateMachine(ABC):
 
     def __init__(self, sessions_max: int) -> None:
         self.data: dict[Value, Any] = {}
-        self.sessions: dict[NodeId, Session] = {}  # the one that was used last comes last
+        self.sessions: dict[NodeId, LastCommand] = {}  # the one that was used last comes last
         self.sessions_max = sessions_max
         self.forgotten_index = 0
 
@@ -65,7 +65,7 @@ class StateMachine(ABC):
         """§7: go on from a snapshot."""
         self.data = dict(image.data)
         self.sessions = {
-            client: Session(msg_id, log_index, result) for client, msg_id, log_index, result in image.sessions
+            client: LastCommand(msg_id, log_index, result) for client, msg_id, log_index, result in image.sessions
         }
         self.forgotten_index = image.forgotten_index
 
@@ -78,15 +78,15 @@ class StateMachine(ABC):
             self.sessions[command.client] = session._replace(log_index=index)
             return Outcome(session.result, executed=False)
         result = self.execute(command)
-        self.sessions[command.client] = Session(command.msg_id, index, result)
+        self.sessions[command.client] = LastCommand(command.msg_id, index, result)
         self.forget_idle()
         return Outcome(result)
 
-    def is_expired(self, session: Session | None, command: Command) -> bool:
+    def is_expired(self, session: LastCommand | None, command: Command) -> bool:
         """Thesis, 6.3: a command without a session is refused, unless its client is certainly new."""
         return session is None and command.since < self.forgotten_index
 
-    def is_duplicate(self, session: Session, command: Command) -> bool:
+    def is_duplicate(self, session: LastCommand, command: Command) -> bool:
         """§8: a command whose serial number was executed before is not executed again."""
         return command.msg_id <= session.msg_id
 

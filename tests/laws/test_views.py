@@ -12,7 +12,7 @@ import pytest
 from upheld import native
 from upheld.checkers.causality.patterns import Patterns
 from upheld.checkers.reads_from.tracing import reads_from
-from upheld.checkers.sequential.search import View, views
+from upheld.checkers.sequential.search import SessionView, views
 
 pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is not there")
 
@@ -29,7 +29,7 @@ def pasts(*, is_causal: bool) -> list[Any]:
     return [each.past for each in told if not (is_causal and (each.circular or each.overwritten))]
 
 
-def shown(seen: list[View]) -> list[object]:
+def shown(seen: list[SessionView]) -> list[object]:
     return [(view.reader.tolist(), view.key, view.pairs.tolist(), view.clash) for view in seen]
 
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Final, Literal, TypeAlias
 
 from ....checkers.assess import check_linearizability
-from ....checkers.runs.answered import Answered, Request, answered
+from ....checkers.runs.answered import Answered, NodeRequest, answered
 from ....checkers.runs.notes import milliseconds
 from ....checkers.runs.timeline import FOR_EVER
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
@@ -86,7 +86,7 @@ class Availability:
             return Undecided(reason, is_vacuous=True, **about)
         return Upheld(**about)
 
-    def _denied(self, request: Request, table: Answered) -> Anomaly:
+    def _denied(self, request: NodeRequest, table: Answered) -> Anomaly:
         operation = request.operation
         sent = milliseconds(operation.invoked_ns or 0)
         took_ns = (operation.completed_ns or 0) - (operation.invoked_ns or 0)
@@ -105,7 +105,7 @@ class Availability:
         return Anomaly(request.fate, story, operations=(operation,))
 
     @staticmethod
-    def _where(request: Request, table: Answered) -> str:
+    def _where(request: NodeRequest, table: Answered) -> str:
         if request.cut is None:
             return "No partition acted when it was sent."
         cut = table.cuts[request.cut]
@@ -224,13 +224,13 @@ class SilentWithoutQuorum:
         return Upheld(operations=len(without), **about)
 
 
-def reach(request: Request) -> str:
+def reach(request: NodeRequest) -> str:
     """`n2 could reach n1 and n3`: with whom the node of a request could talk."""
     others = [node for node in request.side if node != request.node]
     return f"{request.node} could reach {' and '.join(others) or 'none of the others'}"
 
 
-def _answered(request: Request, nodes: int, end_ns: int) -> Anomaly:
+def _answered(request: NodeRequest, nodes: int, end_ns: int) -> Anomaly:
     operation = request.operation
     when = milliseconds(operation.completed_ns or 0)
     story = (

@@ -9,7 +9,7 @@ from ...plan import Fault
 from ..cluster import Action, Cluster
 from ..machine import Undo
 from ..routes import Rule
-from ..rules import Delaying, Duplication, HeavyTail, Jam, Loss, Partition, Slowdown
+from ..rules import Delaying, Duplication, HeavyTail, Jam, Loss, PartitionRule, Slowdown
 from ..traffic import Bandwidth, QueueLimit, Reordering
 
 
@@ -23,7 +23,7 @@ def _cut(cluster: Cluster, fault: Fault) -> Rule:
             return Jam(fault, cluster.machines, cluster.network.decide)
         case "slow":
             return Slowdown(fault, cluster.machines)
-    return Partition(fault, cluster.machines)
+    return PartitionRule(fault, cluster.machines)
 
 
 RULES: Final[Mapping[str, Callable[[Cluster, Fault], Rule]]] = {

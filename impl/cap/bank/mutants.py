@@ -7,7 +7,7 @@ from typing import ClassVar
 from ...consensus.machine import StateMachine
 from ...consensus.raft.messages import Entry
 from ...consensus.raft.mutants import NeverTimesOut, ReadsLocalState
-from ...consensus.raft.stable import Configuration
+from ...consensus.raft.stable import MembersFrom
 from ...mutants import mutants_in
 from ...node import Context, Outbox
 from .reference import Ledger, ReplicatedBank
@@ -86,7 +86,7 @@ class ReadsAnyReplica(ReadsLocalState, ReplicatedBank):
 class CommitsWithoutQuorum(ReplicatedBank):
     """Each node takes itself for a quorum."""
 
-    def go_by(self, configuration: Configuration) -> None:
+    def go_by(self, configuration: MembersFrom) -> None:
         """One is enough."""
         super().go_by(configuration)
         self.majority = 1

@@ -8,7 +8,7 @@ from ...node import ClientOutbox, Context, Invocation, Message, NodeId, Reply, R
 from .messages import Added, AddPost, Feed, GetFeed, Post
 
 
-class Copy(NamedTuple):
+class CachedFeed(NamedTuple):
     """A feed as it was fetched, and when by the front's clock."""
 
     texts: tuple[str, ...]
@@ -30,7 +30,7 @@ class FeedClient:
         self.retry_ns: int = context.settings["retry_ns"]
         self.cache_ns: int = context.settings["cache_ns"]
         self.copies_max: int = context.settings["copies_max"]
-        self.copies: dict[str, Copy] = {}
+        self.copies: dict[str, CachedFeed] = {}
         self.nodes: list[NodeId] = []
         self.msg_id = 0
         self.user = ""
@@ -104,11 +104,11 @@ class FeedClient:
     def copy(self, texts: tuple[str, ...], out: ClientOutbox) -> None:
         """Keep a copy of the feed that was fetched; the one that was fetched first makes room."""
         self.copies.pop(self.user, None)
-        self.copies[self.user] = Copy(texts, self.context.clock.monotonic_ns())
+        self.copies[self.user] = CachedFeed(texts, self.context.clock.monotonic_ns())
         if len(self.copies) > self.copies_max:
             del self.copies[next(iter(self.copies))]
         out.note("copied", self.user)
 
-    def is_fresh(self, copy: Copy) -> bool:
+    def is_fresh(self, copy: CachedFeed) -> bool:
         """Whether the copy may still be shown."""
         return self.context.clock.monotonic_ns() - copy.fetched_ns <= self.cache_ns

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...node import Context, NodeId, Outbox
-from .client import Copy, FeedClient
+from .client import CachedFeed, FeedClient
 from .messages import Added, AddPost, Counts, Post
 from .reference import FeedNode
 
@@ -74,7 +74,7 @@ class ReadsOldSnapshot(FeedNode):
 class NoExpiry(FeedClient):
     """Shows copies of any age."""
 
-    def is_fresh(self, copy: Copy) -> bool:  # noqa: ARG002  # that is the fault
+    def is_fresh(self, copy: CachedFeed) -> bool:  # noqa: ARG002  # that is the fault
         """Always."""
         return True
 

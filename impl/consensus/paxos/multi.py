@@ -19,7 +19,7 @@ NO_TERM: Final = 0
 """Slots have no terms: the same decision may be known at one ballot here and at another there."""
 
 
-class PendingRead(NamedTuple):
+class ReadAtSlot(NamedTuple):
     """A read that waits until round `round` has confirmed the leader, and slot `slot` has been applied."""
 
     round: int
@@ -45,7 +45,7 @@ class MultiPaxos(Service, Decider):
         self.store = self.machine(context.settings["sessions_max"])
         if self.snapshot is not None:
             self.store.load(self.snapshot.image)
-        self.reads: deque[PendingRead] = deque()
+        self.reads: deque[ReadAtSlot] = deque()
         self.handlers |= {Open: self.on_open, Read: self.on_read, Write: self.on_write}
 
     def step_down(self, out: Outbox) -> None:
@@ -88,7 +88,7 @@ class MultiPaxos(Service, Decider):
             self.refuse(sender, message.msg_id, out)
             return
         slot = max(self.applied, self.barrier)
-        self.reads.append(PendingRead(self.round + 1, slot, sender, message.msg_id, message.key))
+        self.reads.append(ReadAtSlot(self.round + 1, slot, sender, message.msg_id, message.key))
         if self.confirmed_round() >= self.round:
             self.begin_round(out)
         self.serve_reads(out)

@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from ...mutants import mutants_in
 from ...node import NodeId, Outbox
-from ..machine import KeyValueStore, Outcome, Session
+from ..machine import KeyValueStore, LastCommand, Outcome
 from ..messages import Command
 from .messages import Ballot
 from .multi import NO_TERM, MultiPaxos
@@ -95,7 +95,7 @@ class LeaderReadsWithoutQuorum(MultiPaxos):
 class ForgetfulStore(KeyValueStore):
     """A store that takes every command for a new one."""
 
-    def is_duplicate(self, session: Session, command: Command) -> bool:  # noqa: ARG002  # the rule is what is missing
+    def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the rule is what is missing
         """Never."""
         return False
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from .messages import Entry
 
 
-class Log:
+class RaftEntries:
     """The entries above `base`, by the indices of the paper, which count from 1.
 
     Attributes:

@@ -11,15 +11,15 @@ from typing import ClassVar
 
 from ...mutants import mutants_in
 from ...node import Context, NodeId, Outbox, Value
-from ..machine import KeyValueStore, Outcome, Session
+from ..machine import KeyValueStore, LastCommand, Outcome
 from ..messages import Answer, Command, Read, StoreImage, Write
 from ..service import as_command
 from .election import LEADER
 from .messages import AppendEntries, Ballot, Entry, RequestPreVote, RequestVote, Snapshot, Vote
-from .progress import PendingRead, Progress
+from .progress import FollowerProgress, PendingRead
 from .reference import Raft
 from .replication import Replicator
-from .stable import Configuration
+from .stable import MembersFrom
 
 # --- what hides mutants
 
@@ -160,10 +160,10 @@ class LogNotPersisted(Raft):
 class NoRetransmission(Raft):
     """§5.3 broken: each entry is sent once, and whoever did not get it never will."""
 
-    def probe(self, progress: Progress, next_index: int) -> None:
+    def probe(self, progress: FollowerProgress, next_index: int) -> None:
         """Never."""
 
-    def send_entries(self, peer: NodeId, progress: Progress, out: Outbox) -> None:
+    def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Send, and take it for received."""
         progress.is_probed = False
         super().send_entries(peer, progress, out)
@@ -175,7 +175,7 @@ class MatchIndexGoesBack(Raft):
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (RecountsCommitment,)
 
-    def go_on(self, progress: Progress, index: int, out: Outbox) -> bool:
+    def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
         """Forget what was known."""
         if index < progress.match_index:
             progress.match_index = index
@@ -186,7 +186,7 @@ class MatchIndexGoesBack(Raft):
 class CountsWhatIsUnderWay(Raft):
     """§5.3 broken: an answer to one message counts for all that were sent."""
 
-    def go_on(self, progress: Progress, index: int, out: Outbox) -> bool:
+    def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
         """As far as anything was sent."""
         return super().go_on(progress, max(index, progress.next_index - 1), out)
 
@@ -225,7 +225,7 @@ class AppliesTwice(Raft):
 class ForgetfulStore(KeyValueStore):
     """A store that takes every command for a new one."""
 
-    def is_duplicate(self, session: Session, command: Command) -> bool:  # noqa: ARG002  # the rule is what is missing
+    def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the rule is what is missing
         """Never."""
         return False
 
@@ -319,9 +319,9 @@ class SnapshotDropsSessions(Raft):
 class SnapshotDropsMembership(Raft):
     """§7 broken: whoever goes by a snapshot goes by the members that the cluster was set up with."""
 
-    def configuration_of(self, snapshot: Snapshot) -> Configuration:  # noqa: ARG002  # the rule is what is missing
+    def configuration_of(self, snapshot: Snapshot) -> MembersFrom:  # noqa: ARG002  # the rule is what is missing
         """The first one."""
-        return Configuration(0, self.founders)
+        return MembersFrom(0, self.founders)
 
 
 class CompactsUncommitted(Raft):

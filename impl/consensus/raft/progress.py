@@ -8,7 +8,7 @@ from typing import NamedTuple
 from ...node import NodeId, Value
 
 
-class Progress:
+class FollowerProgress:
     """What a leader knows of one follower (figure 2, 'volatile state on leaders'; thesis, 10.2).
 
     A leader that does not know where the logs part *probes*: one message at a time. After the first success it sends

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from ...node import Context, NodeId, Outbox
 from .election import FOLLOWER, LEADER, Voter
 from .messages import Appended, AppendEntries, Entry
-from .progress import PendingRead, Progress
+from .progress import FollowerProgress, PendingRead
 
 
 class Replicator(Voter, ABC):
@@ -29,8 +29,8 @@ class Replicator(Voter, ABC):
         self.round = 0
         self.no_op_index = 0
         self.reads: deque[PendingRead] = deque()
-        self.progress: dict[NodeId, Progress] = {}
-        self.voters: list[Progress] = []
+        self.progress: dict[NodeId, FollowerProgress] = {}
+        self.voters: list[FollowerProgress] = []
         self.handlers |= {AppendEntries: self.on_append_entries, Appended: self.on_appended}
         self.timers["heartbeat"] = self.on_heartbeat
 
@@ -58,7 +58,7 @@ class Replicator(Voter, ABC):
     def survey(self) -> None:
         """Thesis, 4.1: replicate to the members in force, from the end of the log where nothing is known."""
         next_index = self.log.last_index + 1
-        self.progress = {peer: self.progress.get(peer) or Progress(next_index) for peer in self.followers()}
+        self.progress = {peer: self.progress.get(peer) or FollowerProgress(next_index) for peer in self.followers()}
         self.voters = [self.progress[peer] for peer in self.others]
 
     def followers(self) -> Sequence[NodeId]:
@@ -82,14 +82,14 @@ class Replicator(Voter, ABC):
         for peer, progress in self.progress.items():
             self.feed(peer, progress, out)
 
-    def feed(self, peer: NodeId, progress: Progress, out: Outbox) -> None:
+    def feed(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Thesis, 10.2.2: send what the follower lacks; if that is nothing, but a round waits for it, ask."""
         while progress.next_index <= self.log.last_index and self.has_room(progress):
             self.send_entries(peer, progress, out)
         if progress.round < self.round and not progress.is_awaited:
             self.send_entries(peer, progress, out)
 
-    def has_room(self, progress: Progress) -> bool:
+    def has_room(self, progress: FollowerProgress) -> bool:
         """Thesis, 10.2.2: whether one more message with entries may be under way."""
         return not progress.is_awaited if progress.is_probed else len(progress.under_way) < self.window
 
@@ -115,13 +115,13 @@ class Replicator(Voter, ABC):
         heard = sum(each.silence <= self.silence_max for each in self.voters) + self.counts_itself()
         return heard >= self.majority or not self.check_quorum
 
-    def probe(self, progress: Progress, next_index: int) -> None:
+    def probe(self, progress: FollowerProgress, next_index: int) -> None:
         """Thesis, 10.2.2: take nothing for granted any more."""
         progress.next_index = next_index
         progress.is_probed = True
         progress.under_way.clear()
 
-    def send_entries(self, peer: NodeId, progress: Progress, out: Outbox) -> None:
+    def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """§5.3: the next entries, with index and term of the one before them."""
         log, first = self.log, progress.next_index
         at = first - log.base
@@ -136,7 +136,7 @@ class Replicator(Voter, ABC):
         term_before = log.entries[at - 1].term
         out.send(peer, AppendEntries(self.term, first - 1, term_before, entries, self.commit_index, self.round))
 
-    def send_heartbeat(self, peer: NodeId, progress: Progress, out: Outbox) -> None:
+    def send_heartbeat(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """§5.2: assert leadership, without entries; or with a snapshot, where the log begins later than they would.
 
         Entries that were lost go out again only when the follower has answered: on a link that is narrow, what is sent
@@ -240,7 +240,7 @@ class Replicator(Voter, ABC):
             if self.reads:
                 self.serve_reads(out)
 
-    def go_on(self, progress: Progress, index: int, out: Outbox) -> bool:
+    def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
         """§5.3: the logs agree up to this index; answers whether that is new.
 
         An answer that was overtaken says nothing new, nor does a copy: it calls for no further message, since on a network
@@ -258,7 +258,7 @@ class Replicator(Voter, ABC):
             self.advance_commit_index(out)
         return is_news
 
-    def back_off(self, progress: Progress, index: int) -> bool:
+    def back_off(self, progress: FollowerProgress, index: int) -> bool:
         """§5.3: try from an earlier entry, though never from one that is known to agree; answers whether there is one.
 
         Otherwise the refusal was overtaken, or the follower has lost what it had, and only a heartbeat asks again.

@@ -11,11 +11,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ...node import Context, Key, NodeId, Outbox
-from .log import Log
+from .log import RaftEntries
 from .messages import Ballot, Entry, Snapshot
 
 
-class Configuration(NamedTuple):
+class MembersFrom(NamedTuple):
     """The members from the entry at this index on; 0: those that the cluster was set up with."""
 
     log_index: int
@@ -65,10 +65,10 @@ class Stable:
 
     # --- the log
 
-    def restored_log(self, stored: Mapping[Key, Any]) -> Log:
+    def restored_log(self, stored: Mapping[Key, Any]) -> RaftEntries:
         """Figure 2: the log survives a crash; what is above a snapshot only if it goes on from there (§7)."""
         snapshot = self.snapshot
-        log = Log(snapshot.index, snapshot.term)
+        log = RaftEntries(snapshot.index, snapshot.term)
         replaced = stored.get(("log", snapshot.index))
         if replaced is None or replaced.term == snapshot.term:
             while (entry := stored.get(("log", log.last_index + 1))) is not None:
@@ -112,27 +112,27 @@ class Stable:
     def take_up(self, index: int, members: tuple[NodeId, ...] | None) -> None:
         """Thesis, 4.1: remember the configuration in an entry, if there is one."""
         if members is not None:
-            self.configurations.append(Configuration(index, members))
+            self.configurations.append(MembersFrom(index, members))
 
     def reconfigure(self, out: Outbox) -> None:
         """Thesis, 4.1: go by the latest configuration in the log, whether it is committed or not."""
         self.go_by(self.configurations[-1])
         out.note("configured", *self.configurations[-1])
 
-    def go_by(self, configuration: Configuration) -> None:
+    def go_by(self, configuration: MembersFrom) -> None:
         """Thesis, 4.1: elections and commitment need a majority of these members."""
         self.members = configuration.members
         self.is_member = self.id in self.members
         self.others = tuple(member for member in self.members if member != self.id)
         self.majority = len(self.members) // 2 + 1
 
-    def configuration_at(self, index: int) -> Configuration:
+    def configuration_at(self, index: int) -> MembersFrom:
         """The configuration that holds at this index."""
         return next(each for each in reversed(self.configurations) if each.log_index <= index)
 
-    def configuration_of(self, snapshot: Snapshot) -> Configuration:
+    def configuration_of(self, snapshot: Snapshot) -> MembersFrom:
         """§7: a snapshot holds the latest configuration up to its index."""
-        return Configuration(snapshot.members_index, snapshot.members)
+        return MembersFrom(snapshot.members_index, snapshot.members)
 
     # --- snapshots
 
@@ -156,14 +156,14 @@ class Stable:
         self.snapshot = snapshot
         self.persist_snapshot(out)
         first, last, index = self.log.base + 1, self.log.last_index, snapshot.index
-        later: list[Configuration] = []
+        later: list[MembersFrom] = []
         if self.log.holds(index, snapshot.term):
             self.log.compact(index)
             for row in range(first, index + 1):
                 out.erase(("log", row))
             later = [each for each in self.configurations if each.log_index > index]
         else:
-            self.log = Log(index, snapshot.term)
+            self.log = RaftEntries(index, snapshot.term)
             self.vacate([("log", row) for row in range(last, first - 1, -1)], out)
         before = self.configurations[-1]
         self.configurations = [self.configuration_of(snapshot), *later]
@@ -177,7 +177,7 @@ def newest_ballot(stored: Mapping[Key, Any]) -> Ballot:
     return max(found, key=lambda ballot: ballot.number, default=Ballot(0, 0, None))
 
 
-def leftovers(stored: Mapping[Key, Any], log: Log) -> list[Key]:
+def leftovers(stored: Mapping[Key, Any], log: RaftEntries) -> list[Key]:
     """Rows of the log on disk that are none of its entries (any more), the last one first."""
     rows = sorted((key for key in stored if isinstance(key, tuple) and key[0] == "log"), reverse=True)
     return [row for row in rows if not log.base < row[1] <= log.last_index]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...node import Context, NodeId, Outbox
 from ..messages import Ask, Span
-from .reference import DirectoryNode, Shard
+from .reference import DirectoryNode, ValueShard
 
 
 class SingleCopy(DirectoryNode):
@@ -15,7 +15,7 @@ class SingleCopy(DirectoryNode):
         return context.peers[:1]
 
 
-class Fenceless(Shard):
+class Fenceless(ValueShard):
     """A shard that goes on serving keys that are leaving."""
 
     def may_answer(self, request: Ask, span: Span) -> bool:
@@ -29,7 +29,7 @@ class MovesWithoutFence(DirectoryNode):
     keys = Fenceless
 
 
-class Hasty(Shard):
+class Hasty(ValueShard):
     """A shard that forgets a key as soon as it has offered it once."""
 
     def hand_over(self, out: Outbox) -> None:

@@ -13,7 +13,7 @@ from typing import ClassVar
 from msgspec.structs import replace
 
 from ...consensus import messages as log
-from ...consensus.machine import Session, StateMachine
+from ...consensus.machine import LastCommand, StateMachine
 from ...consensus.raft.progress import PendingRead
 from ...consensus.raft.reference import Raft
 from ...node import Context, Error, NodeId, Outbox, Reply, Value
@@ -44,16 +44,16 @@ class Places(StateMachine):
                 self.data[command.key] = place
         return command.key, command.argument
 
-    def is_expired(self, session: Session | None, command: log.Command) -> bool:  # noqa: ARG002  # whoever it is
+    def is_expired(self, session: LastCommand | None, command: log.Command) -> bool:  # noqa: ARG002  # whoever it is
         """To learn a place once more changes nothing, so nobody has to be remembered for it."""
         return False
 
-    def is_duplicate(self, session: Session, command: log.Command) -> bool:  # noqa: ARG002  # likewise
+    def is_duplicate(self, session: LastCommand, command: log.Command) -> bool:  # noqa: ARG002  # likewise
         """Nor has anything to be told apart from its repetition."""
         return False
 
 
-class Shard(ShardNode):
+class ValueShard(ShardNode):
     """The values of some keys, each with the number of the last write of every client: a repeated one is done already."""
 
     def answer(self, request: Ask, out: Outbox) -> Reply:
@@ -97,7 +97,7 @@ class DirectoryNode(Raft):
     """
 
     machine: ClassVar[type[StateMachine]] = Places
-    keys: ClassVar[type[Shard]] = Shard
+    keys: ClassVar[type[ValueShard]] = ValueShard
 
     def __init__(self, context: Context) -> None:
         super().__init__(replace(context, peers=self.keepers(context)))

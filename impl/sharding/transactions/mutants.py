@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from ...node import NodeId, Outbox
 from .messages import Decided, Decision, Step, Transaction, Voted
-from .reference import Ballot, TransactionNode
+from .reference import OpenVote, TransactionNode
 
 
 class IgnoresOneVote(TransactionNode):
@@ -30,7 +30,7 @@ class DecisionNotPersisted(TransactionNode):
 class AbortsAnyway(TransactionNode):
     """Aborts a transaction on three shards or more, whatever they say."""
 
-    def decision(self, ballot: Ballot) -> Decision | None:
+    def decision(self, ballot: OpenVote) -> Decision | None:
         """Find it too large in the end."""
         decision = super().decision(ballot)
         return "abort" if decision == "commit" and len(ballot.shares) > 2 else decision

@@ -31,7 +31,7 @@ from .participant import Participant
 
 
 @dataclass
-class Ballot:
+class OpenVote:
     """A transaction that is not decided.
 
     Attributes:
@@ -68,7 +68,7 @@ class TransactionNode(Participant):
         super().__init__(context)
         self.life: int = context.stored.get("life", 0) + 1
         self.number = 0
-        self.ballots: dict[Transaction, Ballot] = {}
+        self.ballots: dict[Transaction, OpenVote] = {}
         self.committed: dict[Transaction, tuple[NodeId, ...]] = {
             kept.transaction: kept.participants for kept in context.stored.values() if isinstance(kept, Committed)
         }
@@ -113,7 +113,7 @@ class TransactionNode(Participant):
         """Name a transaction. Nothing comes of it, if the client does not go on."""
         self.number += 1
         transaction = Transaction(self.id, self.life, self.number)
-        self.ballots[transaction] = Ballot(self.deadline_ns())
+        self.ballots[transaction] = OpenVote(self.deadline_ns())
         out.send(client, Begun(request.msg_id, transaction))
 
     def deadline_ns(self) -> int:
@@ -138,7 +138,7 @@ class TransactionNode(Participant):
 
     # --- votes
 
-    def ask(self, transaction: Transaction, ballot: Ballot, out: Outbox) -> None:
+    def ask(self, transaction: Transaction, ballot: OpenVote, out: Outbox) -> None:
         """Ask those who have not voted."""
         for participant, steps in ballot.shares.items():
             if participant not in ballot.votes:
@@ -155,7 +155,7 @@ class TransactionNode(Participant):
         if decision is not None:
             self.decide(vote.transaction, decision, out)
 
-    def decision(self, ballot: Ballot) -> Decision | None:
+    def decision(self, ballot: OpenVote) -> Decision | None:
         """Abort, if anybody has voted no; commit, when all have voted yes; else nobody knows yet."""
         if None in ballot.votes.values():
             return "abort"
@@ -181,7 +181,7 @@ class TransactionNode(Participant):
         out.store(f"committed {transaction}", Committed(transaction, self.committed[transaction]))
         out.sync()
 
-    def answer(self, request: Execute, ballot: Ballot, decision: Decision) -> Message:
+    def answer(self, request: Execute, ballot: OpenVote, decision: Decision) -> Message:
         """What the client hears: all steps in their order, with what the participants have found."""
         if decision == "abort":
             return Error(request.msg_id, Error.TXN_CONFLICT, "aborted: keys are in use, or a shard did not vote")

@@ -7,17 +7,17 @@ specifications are those of Shapiro and others (2011).
 
 from __future__ import annotations
 
-from collections import Counter as Tally
+from collections import Counter
 from itertools import chain, combinations, permutations
 from random import Random
 
 import pytest
 
-from upheld.checkers.crdt.counters import Counter
-from upheld.checkers.crdt.execution import Execution, LocalOperation
+from upheld.checkers.crdt.counters import SumOfSeen
+from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation
 from upheld.checkers.crdt.lists import StrongList
 from upheld.checkers.crdt.registers import LastWriterWins, MultiValue
-from upheld.checkers.crdt.sets import AddWins, ObservedRemove, TwoPhase
+from upheld.checkers.crdt.sets import AddWins, ObservedRemove, RemovedForGood
 from upheld.checkers.verdict import Refuted, word
 
 EXECUTIONS = 1_000
@@ -112,10 +112,10 @@ class ConcurrentAssignments(Anything):
 
 
 SPECIFIED = {
-    "2P-set": (TwoPhases, TwoPhase()),
+    "2P-set": (TwoPhases, RemovedForGood()),
     "add-wins set": (AddsWin, AddWins()),
     "OR-set": (ObservedRemoves, ObservedRemove()),
-    "counter": (Sum, Counter()),
+    "counter": (Sum, SumOfSeen()),
     "LWW-register": (LastAssignment, LastWriterWins()),
     "MV-register": (ConcurrentAssignments, MultiValue()),
 }
@@ -192,11 +192,11 @@ def as_recorded(step):
 @pytest.mark.parametrize("name", SPECIFIED)
 def test_a_checker_says_what_its_paper_says(name):
     specification, checker = SPECIFIED[name]
-    dice, found = Random(name), Tally()
+    dice, found = Random(name), Counter()
     for _ in range(EXECUTIONS):
         updates = some_updates(dice, specification.actions, dice.randrange(6))
         steps = [*updates, *(some_read(dice, updates, specification) for _ in range(dice.choice((1, 1, 2))))]
-        verdict = checker.check(Execution(tuple(map(as_recorded, steps))))
+        verdict = checker.check(CrdtExecution(tuple(map(as_recorded, steps))))
         assert word(verdict) == ("upheld" if is_right(steps, specification) else "refuted"), steps
         found[word(verdict)] += 1
     assert min(found["upheld"], found["refuted"]) > EXECUTIONS // 20
@@ -283,10 +283,10 @@ def some_list(dice):
 
 
 def test_the_checker_of_lists_says_what_its_paper_says():
-    dice, found = Random("lists"), Tally()
+    dice, found = Random("lists"), Counter()
     for _ in range(EXECUTIONS):
         steps = some_list(dice)
-        verdict = StrongList().check(Execution(tuple(steps)))
+        verdict = StrongList().check(CrdtExecution(tuple(steps)))
         assert word(verdict) == ("upheld" if is_a_strong_list(steps) else "refuted"), steps
         found[verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)] += 1
     assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > EXECUTIONS // 50
@@ -315,7 +315,7 @@ def a_long_text(dice, size):
 
 @pytest.mark.parametrize("seed", range(10))
 def test_where_everything_went_is_found_in_a_long_text_of_which_one_list_was_read(seed):
-    assert word(StrongList().check(Execution(tuple(a_long_text(Random(seed), 100))))) == "upheld"
+    assert word(StrongList().check(CrdtExecution(tuple(a_long_text(Random(seed), 100))))) == "upheld"
 
 
 def test_two_insertions_that_contradict_each_other_are_found_among_many_others():
@@ -329,6 +329,6 @@ def test_two_insertions_that_contradict_each_other_are_found_among_many_others()
         LocalOperation(id="z", action="insert", argument="z", key=0, visible=seen | {"x", "y"}),
         LocalOperation(id="end", action="read", visible=seen | {"x", "y"}, result=("y", "p", "q", "x")),
     ]
-    verdict = StrongList().check(Execution((*text, *steps)))
+    verdict = StrongList().check(CrdtExecution((*text, *steps)))
     assert isinstance(verdict, Refuted)
     assert len(verdict.anomaly.story) < 7

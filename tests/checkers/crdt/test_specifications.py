@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 
 from upheld.checkers.crdt import places
-from upheld.checkers.crdt.counters import Counter
-from upheld.checkers.crdt.execution import Execution, LocalOperation, execution_of, updates_of
+from upheld.checkers.crdt.counters import SumOfSeen
+from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation, execution_of, updates_of
 from upheld.checkers.crdt.judging import OfReads
 from upheld.checkers.crdt.lists import StrongList
 from upheld.checkers.crdt.maps import EachKey
 from upheld.checkers.crdt.registers import LastWriterWins, MultiValue
-from upheld.checkers.crdt.sets import AddWins, ObservedRemove, TwoPhase
+from upheld.checkers.crdt.sets import AddWins, ObservedRemove, RemovedForGood
 from upheld.checkers.verdict import Refuted, Undecided, word
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.trace import Note, Trace
@@ -34,7 +34,7 @@ def read(result: Any, saw: str = "", name: str = "r") -> LocalOperation:
 
 
 def judged(checker: OfReads | EachKey, *steps: LocalOperation) -> str:
-    verdict = checker.check(Execution(steps))
+    verdict = checker.check(CrdtExecution(steps))
     return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
 
 
@@ -52,7 +52,7 @@ def judged(checker: OfReads | EachKey, *steps: LocalOperation) -> str:
 )
 def test_what_is_no_execution_is_malformed(steps: tuple[LocalOperation, ...], what: str) -> None:
     with pytest.raises(MalformedHistory, match=what):
-        Execution(steps)
+        CrdtExecution(steps)
 
 
 def test_a_trace_tells_what_each_update_and_each_state_saw() -> None:
@@ -100,11 +100,11 @@ def test_a_trace_must_not_take_in_what_nobody_made() -> None:
 
 @pytest.mark.parametrize(
     "checker",
-    [AddWins(), TwoPhase(), Counter(), LastWriterWins(), MultiValue(), StrongList(), EachKey(of=MultiValue())],
+    [AddWins(), RemovedForGood(), SumOfSeen(), LastWriterWins(), MultiValue(), StrongList(), EachKey(of=MultiValue())],
     ids=lambda j: j.name,
 )
 def test_without_a_read_there_is_nothing_to_judge(checker: OfReads | EachKey) -> None:
-    verdict = checker.check(Execution((update("a", "other"),)))
+    verdict = checker.check(CrdtExecution((update("a", "other"),)))
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
 
@@ -161,7 +161,7 @@ TWO_PHASES: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
 
 @pytest.mark.parametrize(("steps", "expected"), TWO_PHASES.values(), ids=TWO_PHASES)
 def test_two_phases(steps: tuple[LocalOperation, ...], expected: str) -> None:
-    assert judged(TwoPhase(), *steps) == expected
+    assert judged(RemovedForGood(), *steps) == expected
 
 
 def test_an_observed_remove_set_removes_what_is_there_and_an_add_wins_set_anything() -> None:
@@ -171,7 +171,7 @@ def test_an_observed_remove_set_removes_what_is_there_and_an_add_wins_set_anythi
 
 
 def test_the_story_of_a_remove_that_came_too_early() -> None:
-    verdict = TwoPhase().check(Execution((ADD, update("x", "remove", 1), read((), "ax"))))
+    verdict = RemovedForGood().check(CrdtExecution((ADD, update("x", "remove", 1), read((), "ax"))))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         "x: remove(1)",
@@ -181,7 +181,7 @@ def test_the_story_of_a_remove_that_came_too_early() -> None:
 
 
 def test_the_story_of_an_element_that_comes_back() -> None:
-    verdict = AddWins().check(Execution((ADD, update("x", "remove", 1, saw="a"), read((1,), "ax"))))
+    verdict = AddWins().check(CrdtExecution((ADD, update("x", "remove", 1, saw="a"), read((1,), "ax"))))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         "r: read() -> [1] saw 2 updates",
@@ -222,7 +222,7 @@ def test_last_writer_wins(steps: tuple[LocalOperation, ...], expected: str) -> N
 
 def test_the_story_of_a_write_that_loses_to_what_it_replaces() -> None:
     lagging = update("a", "write", "A", saw="b", at=(1, "n1"))
-    verdict = LastWriterWins().check(Execution((B, lagging, read("B", "ab"))))
+    verdict = LastWriterWins().check(CrdtExecution((B, lagging, read("B", "ab"))))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         'a: write("A") has the timestamp [1,"n1"]',
@@ -311,7 +311,7 @@ SUMS: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
 
 @pytest.mark.parametrize(("steps", "expected"), SUMS.values(), ids=SUMS)
 def test_counters(steps: tuple[LocalOperation, ...], expected: str) -> None:
-    assert judged(Counter(), *steps) == expected
+    assert judged(SumOfSeen(), *steps) == expected
 
 
 def test_too_many_sums_are_an_interval_and_no_more() -> None:
@@ -319,8 +319,8 @@ def test_too_many_sums_are_an_interval_and_no_more() -> None:
     seen = frozenset(range(20))
     inside = LocalOperation(id="r", action="read", result=2, visible=seen)
     outside = LocalOperation(id="r", action="read", result=3**20, visible=seen)
-    assert judged(Counter(), *pending, inside) == "undecided"
-    assert judged(Counter(), *pending, outside) == "wrong-sum"
+    assert judged(SumOfSeen(), *pending, inside) == "undecided"
+    assert judged(SumOfSeen(), *pending, outside) == "wrong-sum"
 
 
 # --- lists
@@ -397,8 +397,8 @@ def test_strong_lists(steps: tuple[LocalOperation, ...], expected: str) -> None:
 
 def test_the_story_of_an_insertion_is_told_with_the_list_after_it_or_else_with_what_contradicts_it() -> None:
     first, second = insert("x", 0), insert("y", 1, "x")
-    seen = StrongList().check(Execution((first, second, text("yx", "xy"))))
-    unseen = StrongList().check(Execution((first, second, insert("z", 2), text("zyx", "xyz"))))
+    seen = StrongList().check(CrdtExecution((first, second, text("yx", "xy"))))
+    unseen = StrongList().check(CrdtExecution((first, second, insert("z", 2), text("zyx", "xyz"))))
     assert isinstance(seen, Refuted)
     assert seen.anomaly.story == (
         'y: insert(1, "y")',
@@ -420,7 +420,7 @@ def test_an_order_that_takes_too_long_to_find_leaves_it_open(monkeypatch: pytest
 
 
 def test_the_story_and_the_graph_of_two_orders() -> None:
-    verdict = StrongList().check(Execution((X, Y, read(("x", "y"), "xy"), read(("y", "x"), "xy", "s"))))
+    verdict = StrongList().check(CrdtExecution((X, Y, read(("x", "y"), "xy"), read(("y", "x"), "xy", "s"))))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         '"x" stands before "y" in r: read() -> ["x","y"]',

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.runs.timeline import FOR_EVER, Partition, Span, Timeline
+from upheld.checkers.runs.timeline import FOR_EVER, Partition, Period, Timeline
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
@@ -88,7 +88,7 @@ def test_a_node_is_halted_until_its_last_pause_and_its_first_restart() -> None:
 
 def test_the_heal_ends_all_faults_but_a_farewell() -> None:
     timeline = of(nemesis(10, "crash", ("n1",)), nemesis(20, "forsake", ("n2",)), event(30, "phases", "heal"))
-    assert timeline.halted == {"n1": [Span(10 * MS, 30 * MS)], "n2": [Span(20 * MS, FOR_EVER)]}
+    assert timeline.halted == {"n1": [Period(10 * MS, 30 * MS)], "n2": [Period(20 * MS, FOR_EVER)]}
     assert timeline.forsaken == {"n2"}
 
 

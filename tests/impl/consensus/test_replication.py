@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.impl.consensus.messages import Answer, Read, Write
-from upheld.impl.consensus.raft.log import Log
+from upheld.impl.consensus.raft.log import RaftEntries
 from upheld.impl.consensus.raft.messages import Appended, AppendEntries, Entry
 from upheld.impl.consensus.raft.reference import Raft
 from upheld.impl.node import Effect, Message, RecordingOutbox
@@ -33,7 +33,7 @@ def entries(*terms: int, first: int = 1) -> tuple[Entry, ...]:
     return tuple(Entry(term, put("x", index, msg_id=index)) for index, term in enumerate(terms, first))
 
 
-def terms(log: Log) -> list[int]:
+def terms(log: RaftEntries) -> list[int]:
     return [log[index].term for index in range(log.base + 1, log.last_index + 1)]
 
 

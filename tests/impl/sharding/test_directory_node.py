@@ -7,7 +7,7 @@ from typing import Any
 
 from upheld.impl.consensus.messages import Command
 from upheld.impl.node import MS, Context, Error, RecordingOutbox
-from upheld.impl.sharding.directory.reference import Places, Shard
+from upheld.impl.sharding.directory.reference import Places, ValueShard
 from upheld.impl.sharding.messages import Answer, Ask
 
 
@@ -27,7 +27,7 @@ def test_the_directory_goes_by_the_greatest_epoch_however_late_it_is_told() -> N
 def test_a_write_that_comes_twice_does_not_undo_a_later_one() -> None:
     bare: Any = SimpleNamespace()
     context = Context("n1", ("n1", "n2"), bare, bare, settings={"span_size": 1, "retry_ns": MS})
-    shard, out = Shard(context), RecordingOutbox()
+    shard, out = ValueShard(context), RecordingOutbox()
     late = Ask(1, "put", 1, ("old", "c1", 1), epoch=1)
     for request in (late, Ask(1, "put", 1, ("new", "c2", 1), epoch=1), late, Ask(2, "get", 1, epoch=1)):
         shard.on_message("c1", request, out)
