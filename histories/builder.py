@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from array import array
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 import numpy as np
@@ -11,6 +11,7 @@ import numpy.typing as npt
 
 from .columns import ABSENT, CODES, NO_TIME, Codes, Columns, Table, Words
 from .event import MISSING, NOTHING, RESERVED, Event, Kind, Missing, Process, fields_of, may_be_client
+from .native_table import NativeTable
 from .values import Map, Value
 
 
@@ -21,10 +22,14 @@ class ColumnsBuilder:
         self._kind, self._time = array("b"), array("q")
         self._process, self._action, self._key = array("i"), array("i"), array("i")
         self._value, self._session, self._node = array("i"), array("i"), array("i")
-        self._processes, self._actions, self._values = Table(), Words(), Table()
-        self._sessions, self._nodes = Table(absent=None), Table(absent=None)
+        self._tables = Table(), Words(), Table(absent=None), Table(absent=None), Table()
+        self._texts: list[Any] = []
+        self._use(self._tables)
         self._errors: dict[int, Value] = {}
         self._extras: dict[int, Map] = {}
+
+    def _use(self, tables: Sequence[Table | NativeTable]) -> None:
+        self._processes, self._actions, self._sessions, self._nodes, self._values = tables
 
     def __len__(self) -> int:
         return len(self._kind)
@@ -120,24 +125,47 @@ class ColumnsBuilder:
             if index in columns.extras:
                 self._extras[begin + row] = columns.extras[index]
 
+    def texts(self) -> Sequence[Any]:
+        """The tables as the native core has them, which may add to them from now on."""
+        if not self._texts:
+            self._use(shared := [NativeTable(table) for table in self._tables])
+            self._texts = [table.texts for table in shared]
+        return self._texts
+
+    def add_coded(self, arrays: Sequence[bytes], errors: Iterable[tuple[int, Value]]) -> None:
+        """Append events that the native core has coded by `texts`, with the errors of some of their rows."""
+        begin = len(self)
+        self._errors.update({begin + row: error for row, error in errors})
+        codes = (self._process, self._action, self._session, self._node, self._key, self._value)
+        for column, more in zip((*codes, self._kind, self._time), arrays, strict=True):
+            column.frombytes(more)
+
     def columns(self) -> Columns:
         """All that was added so far."""
-        kind = np.array(self._kind, dtype=np.int8)
-        process, action = np.array(self._process, dtype=np.int32), np.array(self._action, dtype=np.int32)
+        return self._columns(tuple(self._values.values), np.array)
+
+    def finish(self) -> tuple[Columns, Table | NativeTable]:
+        """The same without a copy, so that no event may follow; the values stay in their table, for not all may be needed."""
+        return self._columns((), np.frombuffer), self._values
+
+    def _columns(self, values: Sequence[Value], made: Callable[..., Any]) -> Columns:
+        processes, actions = tuple(self._processes.values), tuple(self._actions.values)
+        kind = made(self._kind, dtype=np.int8)
+        process, action = made(self._process, dtype=np.int32), made(self._action, dtype=np.int32)
         return Columns(
             index=np.arange(len(self), dtype=np.int64),
             kind=kind,
-            time=np.array(self._time, dtype=np.int64),
+            time=made(self._time, dtype=np.int64),
             process=process,
             action=action,
-            key=np.array(self._key, dtype=np.int32),
-            value=np.array(self._value, dtype=np.int32),
-            session=np.array(self._session, dtype=np.int32),
-            node=np.array(self._node, dtype=np.int32),
-            processes=tuple(self._processes.values),
-            clients=clients_among(self._processes.values, self._actions.values, process, action, kind),
-            actions=tuple(self._actions.values),
-            values=tuple(self._values.values),
+            key=made(self._key, dtype=np.int32),
+            value=made(self._value, dtype=np.int32),
+            session=made(self._session, dtype=np.int32),
+            node=made(self._node, dtype=np.int32),
+            processes=processes,
+            clients=clients_among(processes, actions, process, action, kind),
+            actions=actions,
+            values=values,
             sessions=tuple(self._sessions.values),
             nodes=tuple(self._nodes.values),
             errors=dict(self._errors),

@@ -94,7 +94,7 @@ class LongDraft(Draft):
         self._put_away()
 
     def _long(self, header: Header, path: str | None) -> LongHistory:
-        if self.pairs is None and are_pairs(page.columns for page in self._pages()):
+        if self.pairs is None and are_pairs((page.columns, page.columns.values) for page in self._pages()):
             self._take_pairs()
         in_order = partial(self._in_real_time, header, path)
         where = partial(self._where, path)

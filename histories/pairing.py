@@ -47,14 +47,16 @@ def pair(columns: Columns, *, places: Rows, where: Where) -> Pairing:
             process; an ok read that does not say what it read.
     """
     turns = Turns(where)
-    begins, ends = turns.pair(columns)
-    order = np.argsort(places[begins], kind="stable")
-    invocation, completion = begins[order], ends[order]
+    invocation, completion = turns.pair(columns)
+    began = places[invocation]
+    if np.any(began[1:] < began[:-1]):
+        order = np.argsort(began, kind="stable")
+        invocation, completion, began = invocation[order], completion[order], began[order]
     known = (completion != ABSENT) & (columns.kind[completion] != _INFO)
     return Pairing(
         invocation=invocation,
         completion=completion,
-        began=places[invocation],
+        began=began,
         ended=np.where(known, places[completion], ABSENT),
         remarks=turns.remarks,
     )

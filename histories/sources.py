@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import BinaryIO, Final, TypeAlias
 
 import msgspec
+import numpy as np
 
 from .encodings import NAME_IT, as_utf8, from_code_page, recoded
 from .errors import MalformedHistory, UsageError
@@ -20,7 +21,7 @@ from .values import DEPTH_MAX
 STANDARD_INPUT: Final = "standard input"
 HEAD_BYTES: Final = 8192
 """How much of a file its format is recognised by."""
-PIECE_BYTES: Final = 1 << 20
+PIECE_BYTES: Final = 1 << 18
 """How much of one line a piece holds, where the line ends no value."""
 
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"
@@ -129,24 +130,26 @@ class Source:
             yield line.rstrip(b"\r\n")
 
     def batches(self) -> Iterator[tuple[int, list[bytes]]]:
-        """Lines, many at once, with the number of the first; line 1 comes alone, since it may say what the others mean.
+        """The lines of each of the `blocks`, with the number of the first."""
+        return ((first, lines_of(text)) for first, text in self.blocks())
+
+    def blocks(self) -> Iterator[tuple[int, bytes]]:
+        """Many lines as one text, with the number of the first; line 1 comes alone, since it may say what the others mean.
 
         A line that is too long is complained about after those before it were given.
         """
         if head := self._next():
-            yield self.number, [head.rstrip(b"\r\n")]
+            yield self.number, head
         limit = self.limits.line_bytes_max
         while text := self._take(self._stream.read, PIECE_BYTES):
             if not self.complete:
                 text += self._take(self._stream.readline, limit + 1)
-            lines = text.removesuffix(b"\n").split(b"\n")
-            if b"\r" in text:
-                lines = [line.rstrip(b"\r") for line in lines]
-            first, is_long = self.number + 1, max(map(len, lines)) > limit
+            first, is_long = self.number + 1, len(text) > limit and max(map(len, lines_of(text))) > limit
             if is_long:
-                lines = list(takewhile(lambda line: len(line) <= limit, lines))
-            self.number += len(lines)
-            yield first, lines
+                text = b"".join(line + b"\n" for line in takewhile(lambda line: len(line) <= limit, lines_of(text)))
+            if text:
+                self.number += _ends_in(text) + (not text.endswith(b"\n"))
+                yield first, text
             if is_long:
                 raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number + 1)
 
@@ -162,7 +165,7 @@ class Source:
             piece = rest + more
             cut = piece.rfind(b"\n") + 1 or piece.rfind(b"}") + 1
             rest, read = piece[cut:], self._stream.read
-            ends = piece.count(b"\n", 0, cut)
+            ends = _ends_in(piece)
             if cut:
                 yield piece[:cut]
             self.number += ends
@@ -202,6 +205,16 @@ class Source:
             path=self.path,
             hint="Decompress it by hand (`gzip -dc`, `xz -dc`, `zstd -dc`) and read what is left",
         )
+
+
+def _ends_in(text: bytes) -> int:
+    return int(np.count_nonzero(np.frombuffer(text, dtype=np.uint8) == ord("\n")))  # faster than `bytes.count`
+
+
+def lines_of(text: bytes) -> list[bytes]:
+    """The lines of a text, without their ends."""
+    lines = text.removesuffix(b"\n").split(b"\n")
+    return [line.rstrip(b"\r") for line in lines] if b"\r" in text else lines
 
 
 IsWanted: TypeAlias = Callable[[Source], bool]

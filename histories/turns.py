@@ -10,7 +10,8 @@ from typing import Any, Final, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from .columns import ABSENT, CODES, Columns, sorted_by
+from .. import native
+from .columns import ABSENT, CODES, Columns
 from .errors import MalformedHistory
 from .event import Event, Kind, Process
 from .values import same, to_json
@@ -21,6 +22,9 @@ READS: Final = frozenset({"read", "get"})
 """Actions whose ok completion must have a value: `null` observes absence, and nothing at all observes nothing."""
 
 _INVOKE, _OK, _INFO = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.INFO))
+
+pair_in_turn: Final[Callable[..., list[Rows] | None]] = getattr(native.core, "pair_in_turn", lambda *_: None)
+"""Pairs where processes invoke and complete in turn and do nothing after an info, and the native core is there."""
 
 Where: TypeAlias = Callable[[int], dict[str, Any]]
 """The path and line of the event with this index, as keyword arguments of `MalformedHistory`."""
@@ -66,14 +70,13 @@ class Turns:
         Raises:
             MalformedHistory: a completion without an invocation, or two open operations of one process.
         """
-        rows = np.flatnonzero(columns.is_client())
-        found = _in_turn(columns, rows) if self._given_up.isdisjoint(columns.processes) else None
+        process, kind = columns.process.astype(np.int32, copy=False), columns.kind.astype(np.int8, copy=False)
+        found = pair_in_turn(process, kind, columns.clients) if self._given_up.isdisjoint(columns.processes) else None
         if found is None:
-            found = self._one_by_one(columns, rows, before)
-        else:
-            infos = np.unique(columns.process[rows][columns.kind[rows] == _INFO])
-            self._given_up.update(columns.processes[process] for process in infos.tolist())
-        return found
+            return self._one_by_one(columns, np.flatnonzero(columns.is_client()), before)
+        infos = process[kind == _INFO]
+        self._given_up.update(map(columns.processes.__getitem__, infos[columns.clients[infos]].tolist()))
+        return found[0], found[1]
 
     def _one_by_one(self, columns: Columns, rows: Rows, before: int) -> tuple[Rows, Rows]:
         begins, ends = array("q"), array("q")
@@ -102,20 +105,6 @@ class Turns:
         return np.array(begins, dtype=np.int64), np.array(ends, dtype=np.int64)
 
 
-def _in_turn(columns: Columns, rows: Rows) -> tuple[Rows, Rows] | None:
-    """The same, all at once, where processes invoke and complete in turn and do nothing after an info; else None."""
-    process, kind = columns.process[rows], columns.kind[rows]
-    by_process = sorted_by(process)
-    its, what = process[by_process], kind[by_process]
-    asks, goes_on = what == _INVOKE, its[1:] == its[:-1]
-    if not np.all(np.where(goes_on, (asks[1:] != asks[:-1]) & (what[:-1] != _INFO), asks[1:])) or not np.all(asks[:1]):
-        return None
-    answered = np.flatnonzero(asks[:-1] & goes_on)
-    ends = np.full(len(rows), ABSENT)
-    ends[by_process[answered]] = rows[by_process[answered + 1]]
-    return rows[kind == _INVOKE], ends[kind == _INVOKE]
-
-
 def _counted(process: Process, what: str, times: Counter[Process]) -> str:
     often = f" ({times[process]} times)" if times[process] > 1 else ""
     return f"process {process} {what}{often}"
@@ -123,9 +112,10 @@ def _counted(process: Process, what: str, times: Counter[Process]) -> str:
 
 def must_match(columns: Columns, invocation: Rows, completion: Rows, where: Where) -> None:
     """A completion repeats the action of its invocation, and its key or none; an ok read says what it read."""
-    begins, ends = invocation[completion != ABSENT], completion[completion != ABSENT]
+    begins, ends = invocation, np.where(completion == ABSENT, invocation, completion)  # an invocation matches itself
     other_action = columns.action[begins] != columns.action[ends]
-    other_key = (columns.key[ends] != ABSENT) & (columns.key[ends] != columns.key[begins])
+    key = columns.key[ends]
+    other_key = (key != ABSENT) & (key != columns.key[begins])
     silent = is_ok_read(columns, ends) & (columns.value[ends] == ABSENT)
     wrong = np.flatnonzero(other_action | other_key | silent)
     if len(wrong):

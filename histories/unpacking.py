@@ -14,7 +14,7 @@ from typing import Any, BinaryIO, Final, TypeAlias
 
 from .errors import UsageError
 
-PIECE_BYTES: Final = 1 << 20
+PIECE_BYTES: Final = 1 << 18
 
 Errors: TypeAlias = tuple[type[Exception], ...]
 UNREADABLE: Final[Errors] = (OSError, EOFError, zlib.error, lzma.LZMAError, zipfile.BadZipFile, UnicodeError)

@@ -10,13 +10,13 @@ from typing import Any, Final, Literal, Protocol, TypeAlias
 
 import msgspec
 import numpy as np
-import numpy.typing as npt
 
 from ..builder import ColumnsBuilder
 from ..columns import NO_TIME, Columns, order_of, reordered
 from ..errors import MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..header import EMPTY_HEADER, Header
+from ..native_table import NativeTable
 from ..pages import PageBuffer, Paged, PageList
 from ..sources import Limits, Source
 from ..values import Map, Value
@@ -154,11 +154,16 @@ class Draft:
         self._lines.extend(range(first, first + len(self._builder) - begin))
         self._grown()
 
-    def add_columns(self, first: int, columns: Columns, indices: npt.NDArray[np.int64]) -> None:
-        """The same for events that are columns already, with the indices of those that have one."""
-        self._builder.add_columns(columns)
-        self._indices.frombytes(indices.tobytes())
-        self._lines.frombytes((first + columns.index).astype(np.int64).tobytes())
+    def texts(self) -> Sequence[Any]:
+        """The tables by which the native core codes the next events."""
+        return self._builder.texts()
+
+    def add_coded(self, arrays: Sequence[bytes], errors: Iterable[tuple[int, Value]]) -> None:
+        """Append these events; the last two arrays are their lines, and the indices of those that have one."""
+        *columns, lines, indices = arrays
+        self._builder.add_coded(columns, errors)
+        self._lines.frombytes(lines)
+        self._indices.frombytes(indices)
         self._grown()
 
     def add_rows(self, lines: Sequence[int], **columns: Sequence[Any]) -> None:
@@ -202,13 +207,12 @@ class Draft:
         return self._lines
 
     def told(self) -> Columns:
-        """All events that were read, as the history has them."""
-        columns = self._in_order(self._counted(self._builder.columns()))
-        if self.pairs is None and are_pairs([columns]):
+        """All events that were read, as the history has them; none may follow."""
+        columns, table = self._builder.finish()
+        columns = self._in_order(self._counted(columns))
+        if self.pairs is None and are_pairs([(columns, table if isinstance(table, NativeTable) else table.values)]):
             self._take_pairs()
-        if self.pairs:
-            columns = split(columns)
-        return columns
+        return split(columns, table) if self.pairs else msgspec.structs.replace(columns, values=tuple(table.values))
 
     def _counted(self, columns: Columns) -> Columns:
         """The same events with their times since `began`."""
@@ -225,7 +229,7 @@ class Draft:
         """The events in the order of their indices, where each has one, and the lines stand in another order."""
         if len(self._indices) != len(self) or not self.heeds_index:
             return columns
-        order = order_of(np.array(self._indices, dtype=np.int64))
+        order = order_of(np.frombuffer(self._indices, dtype=np.int64))
         if order is None:
             return columns
         self.notes.append(INDEXED)

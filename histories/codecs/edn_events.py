@@ -7,12 +7,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from io import BytesIO
 from typing import Any, Final
 
 import msgspec
 
+from ... import native
 from ..errors import MalformedHistory
 from ..event import Kind
 from ..pages import Paged
@@ -23,11 +24,15 @@ from .edn import PAIR_TAG, EdnReader
 from .fields import decode
 from .jepsen import add_jepsen
 from .jepsen_lines import Notation, jepsen_lines
-from .lines import read_parts
-from .plain import add_edn_lines, edn_as_json
+from .native_lines import NativeLines
 
 NAME = "edn"
 
+edn_as_json: Final[Callable[[str], str | None]] = getattr(native.core, "edn_as_json", lambda _: None)
+"""One JSON array with all forms of a text; None where one is not plain, and where the native core is not there."""
+
+_PLAIN_DEPTH: Final = 32
+"""How deep those forms may be, with the tags of their records."""
 _BEGINS: Final = re.compile(rb"(?:[\s,]+|;[^\n]*\n|#_\s*\S+)*[\[(]?(?:[\s,]+|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{\s*:")
 _LIST: Final = re.compile(rb":[\w./*+!?-]+[\s,]*(?=[\[(](?:[\s,]|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{)")
 """What stands before a list of maps that is a value of a map."""
@@ -90,16 +95,11 @@ def read(source: Source, draft: Draft) -> None:
     """
     draft.pairs = None
     events = _Events(draft, alone=source.is_enclosed)
-
-    def at_once(lines: Sequence[bytes], first: int, draft: Draft) -> bool:
-        return events.are_complete and add_edn_lines(lines, first, draft)
-
-    def one_by_one(lines: Sequence[bytes], first: int, _: Draft) -> None:
-        for number, line in enumerate(lines, first):
-            events.take(line, number)
-
+    natively = NativeLines("edn", answers=True, is_ready=events.are_complete)
     for piece in source.pieces():
-        read_parts(BytesIO(piece).readlines(), source.number, draft, at_once, one_by_one)
+        for first, left in natively.read(piece, source.number, draft):
+            for number, line in enumerate(BytesIO(left), first):
+                events.take(line, number)
     events.end()
 
 
@@ -114,7 +114,6 @@ class _Events:
     def _new(self, *, enclosed: bool, alone: bool = False) -> EdnReader:
         return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, alone=alone)
 
-    @property
     def are_complete(self) -> bool:
         """Whether each that has begun has ended, and another may follow."""
         return self._reader.is_between
@@ -133,13 +132,17 @@ class _Events:
             return
         for form in forms:
             self._add(form, line)
-        self._bytes = 0 if forms else self._bytes + len(piece)
+        self._bytes = 0 if forms or not self._reader.is_inside else self._bytes + len(piece)
         if self._bytes > self._draft.limits.line_bytes_max:
             raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._began)
 
     def _forms(self, text: str) -> list[Any]:
         """The forms that end in this text; where all of them are plain, the native core and a JSON reader are quicker."""
-        if self._reader.is_between and (plain := edn_as_json(text)) is not None:
+        if (
+            self._reader.is_between
+            and self._draft.limits.depth_max >= _PLAIN_DEPTH
+            and (plain := edn_as_json(text)) is not None
+        ):
             forms: list[Any] = msgspec.json.decode(plain)
             return forms
         return self._reader.feed(text)

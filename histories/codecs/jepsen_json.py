@@ -22,6 +22,7 @@ from .jepsen_lines import Notation, jepsen_lines
 from .json_array import LIST, array_of, read_array
 from .jsonl import decode_object
 from .lines import read_lines
+from .native_lines import NativeLines
 from .objects import first_object
 from .plain import add_jepsen_lines
 
@@ -51,9 +52,9 @@ def read(source: Source, draft: Draft) -> None:
     """Add the events."""
     draft.pairs = None
     if source.head().lstrip().startswith(b"["):
-        read_array(source, draft, add_jepsen, add_jepsen_lines)
+        read_array(source, draft, add_jepsen, add_jepsen_lines, answers=True)
     else:
-        read_lines(source, draft, _line, add_jepsen_lines)
+        read_lines(source, draft, _line, add_jepsen_lines, natively=NativeLines("json", answers=True))
 
 
 def write(history: Paged) -> Iterator[bytes]:

@@ -23,6 +23,7 @@ from .codec import Draft
 from .edn import parse_edn, split_edn
 from .fields import decode, fault, kind_of
 from .lines import read_lines
+from .native_lines import NativeLines
 
 NAME = "jepsen-log"
 
@@ -50,7 +51,11 @@ def read(source: Source, draft: Draft) -> None:
         nonlocal others
         others += not _line(text, number, draft, may_be_torn=number == source.number and not source.complete)
 
-    read_lines(source, draft, line, closed=False)
+    def count(lines: int, events: int) -> None:
+        nonlocal others
+        others += lines - events
+
+    read_lines(source, draft, line, natively=NativeLines("log", count=count), closed=False)
     if others:
         draft.notes.append(f"passed over {others} lines of the log that are no events")
 

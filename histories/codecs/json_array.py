@@ -24,6 +24,7 @@ from .codec import Draft
 from .fields import brief, decode_lines
 from .jsonl import add_object, decode_object
 from .lines import AtOnce, read_parts
+from .native_lines import NativeLines
 from .plain import add_json_lines
 
 NAME = "json"
@@ -77,7 +78,7 @@ def array_of(lines: Iterable[bytes]) -> Iterator[bytes]:
     yield b"\n]\n"
 
 
-def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce) -> None:
+def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce, *, answers: bool = False) -> None:
     """Add each object of one array, however it is spread over lines; those that have a line each, at once.
 
     Raises:
@@ -88,8 +89,10 @@ def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce) -> None:
     def one_by_one(lines: Sequence[bytes], first: int, _: Draft) -> None:
         array.take("".join(decode_lines([line], number) for number, line in enumerate(lines, first)))
 
+    natively = NativeLines("json-item", answers, array.is_between, array.count)
     for piece in source.pieces():
-        read_parts(BytesIO(piece).readlines(), source.number, draft, array.take_lines, one_by_one)
+        for first, left in natively.read(piece, source.number, draft):
+            read_parts(BytesIO(left).readlines(), first, draft, array.take_lines, one_by_one)
     array.end()
 
 
@@ -109,12 +112,19 @@ class _Array:
     def take_lines(self, lines: Sequence[bytes], first: int, draft: Draft) -> bool:
         """Add the objects of these lines at once; whether each had a line, and none asks for a closer look."""
         *objects, rest = b"".join(lines).split(_NEXT)
-        is_between = self._is_open and not self._is_closed and not self._size
-        if not is_between or rest or len(objects) != len(lines) or not self._at_once(objects, first, draft):
+        if not self.is_between() or rest or len(objects) != len(lines) or not self._at_once(objects, first, draft):
             return False
-        self._line += len(lines)
-        self._event += len(lines)
+        self.count(len(lines), len(lines))
         return True
+
+    def is_between(self) -> bool:
+        """Whether an object may begin here."""
+        return self._is_open and not self._is_closed and not self._size
+
+    def count(self, lines: int, events: int) -> None:
+        """Go on behind what was added at once."""
+        self._line += lines
+        self._event += events
 
     def take(self, piece: str) -> None:
         """Add the objects that end in this piece."""

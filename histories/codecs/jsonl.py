@@ -27,6 +27,7 @@ from ..values import Map, to_json
 from .codec import Draft
 from .fields import FIELDS, add_fields, brief, decode, frozen, whole
 from .lines import read_lines
+from .native_lines import NativeLines
 from .plain import add_json_lines
 from .spelling import optional, rest_of, spelt, time_after
 
@@ -63,7 +64,7 @@ def recognise(head: bytes) -> bool:
 
 def read(source: Source, draft: Draft) -> None:
     """Add the events of the lines, and the header where the first line is one."""
-    read_lines(source, draft, _line, add_json_lines)
+    read_lines(source, draft, _line, add_json_lines, natively=NativeLines("json"))
 
 
 def write(history: Paged) -> Iterator[bytes]:

@@ -18,6 +18,7 @@ from .codec import Draft
 from .edn import parse_edn
 from .fields import add_fields, decode
 from .lines import read_lines
+from .native_lines import NativeLines
 
 NAME = "kv-log"
 
@@ -34,7 +35,7 @@ def recognise(head: bytes) -> bool:
 def read(source: Source, draft: Draft) -> None:
     """Add the events; every key is the empty string at first."""
     draft.header = msgspec.structs.replace(draft.header, initial="")
-    read_lines(source, draft, _line)
+    read_lines(source, draft, _line, natively=NativeLines("edn"))
 
 
 def _line(line: bytes, number: int, draft: Draft) -> None:

@@ -7,9 +7,10 @@ from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
 from ..errors import MalformedHistory
-from ..sources import Source
+from ..sources import Source, lines_of
 from .codec import Draft
 from .last_line import TORN, TornWord, cut_word
+from .native_lines import NativeLines
 
 Parse: TypeAlias = Callable[[bytes, int, Draft], None]
 AtOnce: TypeAlias = Callable[[Sequence[bytes], int, Draft], bool]
@@ -26,6 +27,7 @@ def read_lines(
     parse: Parse,
     at_once: AtOnce = lambda *_: False,
     *,
+    natively: NativeLines | None = None,
     closed: bool = True,
 ) -> None:
     """Read a format in which every line stands for itself; blank lines say nothing.
@@ -35,6 +37,7 @@ def read_lines(
         draft: takes the events.
         parse: adds what a line says, which has that number.
         at_once: adds what many lines say, of which the first has that number, or nothing where one asks for a closer look.
+        natively: how the native core reads them, before anybody else is asked.
         closed: whether one sees from an event that it is whole. Otherwise the last one of a file that has no last end of
             line may be what there is of a longer one (`last_line`).
 
@@ -47,10 +50,12 @@ def read_lines(
             if line and not line.isspace():
                 _read_line(line, number, draft, parse)
 
-    for first, lines in source.batches():
-        last = lines.pop() if lines and not source.complete else None
-        read_parts(lines, first, draft, at_once, one_by_one)
-        if last is not None and not last.isspace():
+    for first, block in source.blocks():
+        end = block.rfind(b"\n") + 1
+        text, last = block[:end], block[end:].rstrip(b"\r")
+        for number, left in natively.read(text, first, draft) if natively else [(first, text)]:
+            read_parts(lines_of(left) if left else (), number, draft, at_once, one_by_one)
+        if last.strip():
             _read_last(last, source.number, draft, parse, closed=closed)
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from array import array
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 import msgspec
@@ -11,58 +12,76 @@ import numpy.typing as npt
 
 from ..columns import ABSENT, CODES, Columns, Table
 from ..event import Kind
+from ..native_table import NativeTable
 from ..values import Value
 
 TRANSACTION: Final = "txn"
 """The action whose value is a list of reads and writes, and never a key and a value."""
 
 _INVOKE, _OK = CODES[Kind.INVOKE], CODES[Kind.OK]
+_OTHER, _YES_OR_NO, _PAIR, _QUESTION = range(4)
+"""The shapes of values; a question is a pair, too."""
 
 
-def are_pairs(parts: Iterable[Columns]) -> bool:
+def are_pairs(parts: Iterable[tuple[Columns, Sequence[Value] | NativeTable]]) -> bool:
     """Whether the values of clients can only be keys with values: every one is a pair, and some ask `[key nil]`.
 
     A mere yes or no, such as that of a cas which saw another value, says nothing about that.
     """
     asks = False
-    for columns in parts:
-        clients = columns.is_client()
-        refusals = _marked([isinstance(value, bool) for value in columns.values])[columns.value]
-        asked, answered = clients & (columns.kind == _INVOKE), clients & (columns.kind == _OK) & ~refusals
-        parts_of = [_parts(value) for value in columns.values]
-        pairs = _marked([each is not None for each in parts_of])[columns.value]
-        if TRANSACTION in columns.actions or not pairs[asked | answered].all():
+    for columns, values in parts:
+        shapes = values.texts.shapes() if isinstance(values, NativeTable) else np.fromiter(map(_shape, values), np.int8)
+        clients, shape = columns.is_client(), np.append(shapes, np.int8(_OTHER))[columns.value]  # ABSENT is the last
+        asked, answered = clients & (columns.kind == _INVOKE), clients & (columns.kind == _OK) & (shape != _YES_OR_NO)
+        if TRANSACTION in columns.actions or np.any((asked | answered) & (shape < _PAIR)):
             return False
-        questions = _marked([each is not None and each[1] is None for each in parts_of])[columns.value]
-        asks |= bool(questions[asked].any())
+        asks |= bool(np.any(asked & (shape == _QUESTION)))
     return asks
 
 
-def split(columns: Columns) -> Columns:
-    """The same events, with the pairs of clients as keys and values; what is no pair is a value without a key."""
-    table = Table()
-    for value in columns.values:
-        table.code(value)
-    codes = [(ABSENT, code) for code in range(len(columns.values) + 1)]
-    for code, value in enumerate(columns.values):
-        if (parts := _parts(value)) is not None:
-            key, held = parts
-            codes[code] = (ABSENT if key is None else table.code(key), table.code(held))
-    keys, values = np.array(codes, dtype=np.int32).T
-    mine = columns.is_client() & (columns.value != ABSENT)
-    return msgspec.structs.replace(
-        columns,
-        key=np.where(mine, keys[columns.value], columns.key),
-        value=np.where(mine, values[columns.value], columns.value),
-        values=tuple(table.values),
-    )
+def split(columns: Columns, table: Table | NativeTable | None = None) -> Columns:
+    """The same events, with the pairs of clients as keys and values; what is no pair is a value without a key.
+
+    Their values are in the table, where one is given. Those that no event has any more are left out.
+    """
+    if table is None:
+        table = Table()
+        table.codes(columns.values)
+    key, value = _halves(table).take(columns.value, axis=0).T
+    others = np.flatnonzero(~columns.is_client() | (columns.value == ABSENT))
+    key[others], value[others] = columns.key[others], columns.value[others]
+    used = np.zeros(max(key.max(initial=0), value.max(initial=0)) + 2, dtype=np.bool_)
+    used[key] = used[value] = True
+    kept, codes = np.flatnonzero(used[:ABSENT]), np.cumsum(used, dtype=np.int32) - 1
+    codes[ABSENT] = ABSENT
+    held = table.take(kept) if isinstance(table, NativeTable) else [table.values[code] for code in kept.tolist()]
+    return msgspec.structs.replace(columns, key=codes[key], value=codes[value], values=tuple(held))
 
 
-def _parts(value: Value) -> tuple[Value, Value] | None:
-    """The key and the value of a pair."""
-    return (value[0], value[1]) if isinstance(value, tuple) and len(value) == 2 else None
+def _halves(table: Table | NativeTable) -> npt.NDArray[np.int32]:
+    """For each value, and last for ABSENT, the codes of its key and its value, which the table has afterwards."""
+    codes = array("i")
+
+    def add(code: int, value: Value) -> None:
+        if isinstance(value, tuple) and len(value) == 2:
+            codes.extend((ABSENT if value[0] is None else table.code(value[0]), table.code(value[1])))
+        else:
+            codes.extend((ABSENT, code))
+
+    if isinstance(table, NativeTable):
+        size = len(table.texts)
+        for code, value in [*table.given.items()]:
+            codes.frombytes(table.texts.split(len(codes) // 2, code))
+            add(code, value)
+        codes.frombytes(table.texts.split(len(codes) // 2, size))
+    else:
+        for code, value in enumerate([*table.values]):
+            add(code, value)
+    add(ABSENT, None)
+    return np.frombuffer(codes, dtype=np.int32).reshape(-1, 2)
 
 
-def _marked(flags: list[bool]) -> npt.NDArray[np.bool_]:
-    """Flags by code; ABSENT, which is the last place, has none."""
-    return np.array([*flags, False], dtype=np.bool_)
+def _shape(value: Value) -> int:
+    if isinstance(value, tuple) and len(value) == 2:
+        return _QUESTION if value[1] is None else _PAIR
+    return _YES_OR_NO if isinstance(value, bool) else _OTHER

@@ -4,11 +4,12 @@
 
 const DEPTH_MAX: usize = 16;
 const KEYS_MAX: usize = 32;
-const RECORD: &[u8] = b"#jepsen.history.Op{";
+pub const RECORD: &[u8] = b"#jepsen.history.Op{";
 
 /// One JSON array with all forms of this text, or None where one of them is not plain.
 pub fn as_json(text: &str) -> Option<String> {
-    let mut reader = Reader { text: text.as_bytes(), at: 0, json: Vec::with_capacity(text.len() + 16) };
+    let mut json = Vec::with_capacity(text.len() + 16);
+    let mut reader = Reader { text: text.as_bytes(), at: 0, json: &mut json, takes_maps: true };
     reader.json.push(b'[');
     let mut separator = None;
     while reader.skip_space() {
@@ -17,30 +18,67 @@ pub fn as_json(text: &str) -> Option<String> {
         separator = Some(b',');
     }
     reader.json.push(b']');
-    String::from_utf8(reader.json).ok()
+    String::from_utf8(json).ok()
+}
+
+/// Take the value that a text begins with from it, and write it as JSON; None where it is not plain, or has a map in it.
+pub fn take_value(text: &mut &[u8], depth: usize, json: &mut Vec<u8>) -> Option<()> {
+    let mut reader = Reader { text, at: 0, json, takes_maps: false };
+    reader.value(depth)?;
+    *text = &text[reader.at..];
+    Some(())
+}
+
+pub fn after_space(mut text: &[u8]) -> &[u8] {
+    while let [b' ' | b',' | b'\n' | b'\r' | b'\t', rest @ ..] = text {
+        text = rest;
+    }
+    text
+}
+
+/// The letters, digits and signs that a text begins with, where a space or a bracket ends them.
+#[inline]
+pub fn word(text: &[u8]) -> Option<&[u8]> {
+    let length = text.iter().position(|&byte| !IN_WORDS[usize::from(byte)]).unwrap_or(text.len());
+    let ends = matches!(
+        text.get(length),
+        None | Some(b' ' | b',' | b'\n' | b'\r' | b'\t' | b']' | b')' | b'}' | b'[' | b'(' | b'{')
+    );
+    (length > 0 && ends).then(|| &text[..length])
+}
+
+/// Whether it is a whole number of less than 64 bits, in its shortest spelling.
+#[inline]
+pub fn is_plain_number(word: &[u8]) -> bool {
+    match word.strip_prefix(b"-").unwrap_or(word) {
+        [first @ b'1'..=b'9', rest @ ..] => {
+            rest.len() + usize::from(*first == b'9') <= 18 && rest.iter().all(u8::is_ascii_digit)
+        }
+        _ => word == b"0",
+    }
 }
 
 struct Reader<'a> {
     text: &'a [u8],
     at: usize,
-    json: Vec<u8>,
+    json: &'a mut Vec<u8>,
+    takes_maps: bool,
 }
 
 impl<'a> Reader<'a> {
     /// Whether anything follows the space that is skipped.
     fn skip_space(&mut self) -> bool {
-        while matches!(self.text.get(self.at), Some(b' ' | b',' | b'\n' | b'\r' | b'\t')) {
-            self.at += 1;
-        }
+        self.at = self.text.len() - after_space(&self.text[self.at..]).len();
         self.at < self.text.len()
     }
 
     fn value(&mut self, depth: usize) -> Option<()> {
-        if self.text[self.at..].starts_with(RECORD) {
-            self.at += RECORD.len() - 1;
-        }
         match self.text.get(self.at)? {
-            b'{' => self.map(depth.checked_sub(1)?),
+            b'#' if self.text[self.at..].starts_with(RECORD) => {
+                self.at += RECORD.len() - 1;
+                self.value(depth)
+            }
+            b'{' if self.takes_maps => self.map(depth.checked_sub(1)?),
             b'[' => self.array(depth.checked_sub(1)?, b']'),
             b'(' => self.array(depth.checked_sub(1)?, b')'),
             b'"' => self.string(),
@@ -147,30 +185,24 @@ impl<'a> Reader<'a> {
 
     fn whole_number(&mut self) -> Option<()> {
         let word = self.take_word()?;
-        let digits = word.strip_prefix(b"-").unwrap_or(word);
-        let is_plain = digits.len() <= 18
-            && digits.iter().all(u8::is_ascii_digit)
-            && (digits[..].first()? != &b'0' || word == b"0");
         self.json.extend(word);
-        is_plain.then_some(())
+        is_plain_number(word).then_some(())
     }
 
-    /// Letters, digits and the signs that words are made of, up to a space or a bracket.
     fn take_word(&mut self) -> Option<&'a [u8]> {
-        let rest = &self.text[self.at..];
-        let length = rest.iter().position(|byte| !is_part_of_a_word(*byte)).unwrap_or(rest.len());
-        let ends = matches!(
-            rest.get(length),
-            None | Some(b' ' | b',' | b'\n' | b'\r' | b'\t' | b']' | b')' | b'}' | b'[' | b'(' | b'{')
-        );
-        self.at += length;
-        (length > 0 && ends).then(|| &rest[..length])
+        word(&self.text[self.at..]).inspect(|word| self.at += word.len())
     }
 }
 
-fn is_part_of_a_word(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || b"-_?!*+/.<>=".contains(&byte)
-}
+static IN_WORDS: [bool; 256] = {
+    let (mut table, mut byte) = ([false; 256], 0_u8);
+    while byte.is_ascii() {
+        table[byte as usize] = byte.is_ascii_alphanumeric()
+            || matches!(byte, b'-' | b'_' | b'?' | b'!' | b'*' | b'+' | b'/' | b'.' | b'<' | b'>' | b'=');
+        byte += 1;
+    }
+    table
+};
 
 #[cfg(test)]
 mod tests {

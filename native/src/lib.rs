@@ -29,7 +29,7 @@ mod _core {
     #[pymodule_export]
     use crate::bindings::edn::edn_as_json;
     #[pymodule_export]
-    use crate::bindings::events::{code_array, code_lines};
+    use crate::bindings::events::{code_lines, pair_in_turn, Texts};
     #[pymodule_export]
     use crate::bindings::linearizability::{search_cells, search_model};
     #[pymodule_export]

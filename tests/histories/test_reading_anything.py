@@ -15,7 +15,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.histories import sources
-from upheld.histories.codecs import edn_events, jepsen_json, json_array, jsonl, lines, short
+from upheld.histories.codecs import edn_events, jepsen_json, json_array, jsonl, lines, native_lines, short
 from upheld.histories.codecs.codec import Codec, Draft, Writer
 from upheld.histories.codecs.jsonl import encode_event
 from upheld.histories.codecs.short_lines import PlainLines
@@ -182,7 +182,7 @@ ODD_LINES = (
 
 @pytest.mark.parametrize(
     ("codec", "where", "at_once"),
-    [(jsonl, jsonl, "add_json_lines"), (edn_events, edn_events, "add_edn_lines"), (short, PlainLines, "add")],
+    [(jsonl, jsonl, "add_json_lines"), (edn_events, edn_events, "edn_as_json"), (short, PlainLines, "add")],
 )
 @given(
     plain=st.lists(PLAIN_EVENTS, min_size=1, max_size=5) | st.lists(SIMPLEST_EVENTS, min_size=1, max_size=5),
@@ -215,7 +215,7 @@ def test_lines_read_at_once_say_what_they_say_one_by_one(
         return history, tuple(history.lines)
 
     found = read_or_refused(read)
-    with patch.object(where, at_once, return_value=False):
+    with patch.object(where, at_once, return_value=None), patch.object(native_lines, "code_lines", None):
         assert read_or_refused(read) == found
 
 
@@ -265,7 +265,7 @@ def test_an_array_read_many_lines_at_once_says_what_it_says_one_by_one(
 
     with patch.object(sources, "PIECE_BYTES", piece_bytes):
         found = read_or_refused(read)
-        with patch.object(codec, at_once, return_value=False):
+        with patch.object(codec, at_once, return_value=None), patch.object(native_lines, "code_lines", None):
             assert read_or_refused(read) == found
 
 

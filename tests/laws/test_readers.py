@@ -14,7 +14,7 @@ from random import Random
 import pytest
 
 from upheld import read_history, write_history
-from upheld.histories.codecs import plain
+from upheld.histories.codecs import native_lines
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.formats import WRITERS
 from upheld.histories.reading import ReadingOptions
@@ -50,8 +50,7 @@ def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name, 
     texts = [damaged((tmp_path / "whole").read_bytes(), Random(seed)) for seed in range(FILES)]
     found = [*map(read, texts)]
     assert {*map(type, found)} == {str, tuple}
-    for function in ("code_lines", "code_array"):
-        monkeypatch.setattr(plain, function, lambda *_: None)
+    monkeypatch.setattr(native_lines, "code_lines", None)
     for text, natively in zip(texts, found, strict=True):
         assert read(text) == natively, text
 

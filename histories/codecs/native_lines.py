@@ -1,0 +1,60 @@
+"""Lines that the native core reads into columns, without an object for any; those that are not plain are left to the codec."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any, Final, Literal
+
+import msgspec
+
+from ... import native
+from ..native_table import PLAIN_VALUES
+from .codec import Draft
+
+code_lines: Final[Callable[..., Any] | None] = getattr(native.core, "code_lines", None)
+
+_DEPTH: Final = 4
+"""Of a plain value, and of the tag of a record."""
+_FEW: Final = 4
+_LEFT_BYTES_MAX: Final = 1 << 15
+
+
+class NativeLines(msgspec.Struct, frozen=True):
+    """How the native core reads the lines of a format.
+
+    Attributes:
+        notation: `json-item` is an object with a comma behind it.
+        answers: whether an event may have an `upheld/answer`, as in Jepsen's formats.
+        is_ready: whether an event may begin here, after all that the codec has read.
+        count: is told how many lines were read, and how many of them were events.
+    """
+
+    notation: Literal["json", "json-item", "edn", "log"]
+    answers: bool = False
+    is_ready: Callable[[], bool] = lambda: True
+    count: Callable[[int, int], None] = lambda _lines, _events: None
+
+    def read(self, text: bytes, first: int, draft: Draft) -> Iterator[tuple[int, bytes]]:
+        """Add the plain events of a text, and give what stands between them in its turn, with the number of its first line.
+
+        Where few lines are plain, more and more is given at once.
+        """
+        has_room = len(draft) + len(text) <= draft.limits.events_max and draft.limits.depth_max >= _DEPTH
+        if code_lines is None or draft.lenient or not has_room:
+            yield first, text
+            return
+        at, left = 0, b""
+        while at < len(text):
+            lines = 0
+            if self.is_ready():
+                size, lines, arrays, rows, errors = code_lines(
+                    text, (at, first), self.notation, self.answers, draft.failed_cas == "observe", draft.texts()
+                )
+                at, first, before = at + size, first + lines, len(draft)
+                if lines:
+                    draft.add_coded(arrays, zip(rows, PLAIN_VALUES.decode(b"[%b]" % errors), strict=True))
+                    self.count(lines, len(draft) - before)
+            least = min(2 * len(left), _LEFT_BYTES_MAX) if lines < _FEW else 0
+            if left := text[at : text.find(b"\n", at + least) + 1 or None]:
+                yield first, left
+                at, first = at + len(left), first + left.count(b"\n")

@@ -1,0 +1,83 @@
+//! A plain event in JSON.
+
+use super::{Event, Field, DEPTH_MAX};
+use crate::edn::is_plain_number;
+
+pub(super) fn read(line: &[u8], event: &mut Event) -> Option<()> {
+    let mut rest = Rest(line);
+    rest.expect(b'{')?;
+    loop {
+        rest.expect(b'"')?;
+        let field = Field::named(rest.take_while(|byte| byte != b'"'))?;
+        rest.expect(b'"')?;
+        rest.expect(b':')?;
+        event.set(field, |json| rest.value(DEPTH_MAX, json))?;
+        if rest.expect(b',').is_none() {
+            rest.expect(b'}')?;
+            return rest.peek().is_none().then_some(());
+        }
+    }
+}
+
+struct Rest<'a>(&'a [u8]);
+
+impl<'a> Rest<'a> {
+    fn take(&mut self, length: usize) -> &'a [u8] {
+        let taken;
+        (taken, self.0) = self.0.split_at(length);
+        taken
+    }
+
+    fn take_while(&mut self, is_wanted: impl Fn(u8) -> bool) -> &'a [u8] {
+        self.take(self.0.iter().position(|&byte| !is_wanted(byte)).unwrap_or(self.0.len()))
+    }
+
+    /// What follows the space that is skipped.
+    fn peek(&mut self) -> Option<u8> {
+        while let [b' ' | b'\t', rest @ ..] = self.0 {
+            self.0 = rest;
+        }
+        self.0.first().copied()
+    }
+
+    fn expect(&mut self, sign: u8) -> Option<()> {
+        (self.peek()? == sign).then(|| self.0 = &self.0[1..])
+    }
+
+    fn value(&mut self, depth: usize, json: &mut Vec<u8>) -> Option<()> {
+        match self.peek()? {
+            b'"' => self.string(json),
+            b'[' => self.array(depth.checked_sub(1)?, json),
+            _ => {
+                let word = self.take_while(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'z' | b'-'));
+                json.extend_from_slice(word);
+                (is_plain_number(word) || matches!(word, b"null" | b"true" | b"false")).then_some(())
+            }
+        }
+    }
+
+    fn array(&mut self, depth: usize, json: &mut Vec<u8>) -> Option<()> {
+        json.extend_from_slice(self.take(1));
+        if self.peek()? != b']' {
+            self.value(depth, json)?;
+            while self.expect(b',').is_some() {
+                json.push(b',');
+                self.value(depth, json)?;
+            }
+        }
+        json.push(b']');
+        self.expect(b']')
+    }
+
+    fn string(&mut self, json: &mut Vec<u8>) -> Option<()> {
+        let end = 1 + self.0[1..].iter().position(|&byte| byte == b'"' || byte == b'\\' || byte < b' ')?;
+        if self.0[end] == b'"' {
+            json.extend_from_slice(self.take(end + 1));
+            return Some(());
+        }
+        let mut strings = serde_json::Deserializer::from_slice(self.0).into_iter::<String>();
+        serde_json::to_writer(json, &strings.next()?.ok()?).ok()?; // with no more escapes than it needs
+        self.take(strings.byte_offset());
+        Some(())
+    }
+}

@@ -1,0 +1,234 @@
+//! Lines with a plain event each, as columns. A line that is anything else is left to the readers in Python.
+//!
+//! A plain event has the usual fields alone, and in them whole numbers, strings, null, true, false and lists of these. Whatever
+//! its notation, a value is written as the JSON that Python would write, so that equal values are equal texts.
+
+use std::ops::Range;
+
+mod json;
+mod log;
+pub mod texts;
+pub mod turns;
+
+use crate::edn;
+use texts::{List, Texts, BATCH};
+
+pub const ABSENT: i32 = -1;
+const NO_TIME: i64 = i64::MIN;
+/// As deep as a transaction that reads lists.
+const DEPTH_MAX: usize = 3;
+const VALUES: usize = 4;
+const INVOKE: u8 = 0;
+const OK: u8 = 1;
+const FAIL: u8 = 2;
+const INFO: u8 = 3;
+
+#[derive(Clone, Copy)]
+pub enum Notation {
+    Json,
+    /// An item of a JSON array, with its comma.
+    JsonItem,
+    Edn,
+    Log,
+}
+
+#[derive(Clone, Copy)]
+enum Field {
+    Process,
+    Type,
+    Action,
+    Key,
+    Value,
+    Session,
+    Node,
+    Error,
+    Time,
+    Index,
+    Answer,
+}
+
+impl Field {
+    fn named(name: &[u8]) -> Option<Field> {
+        Some(match name {
+            b"process" => Field::Process,
+            b"type" => Field::Type,
+            b"f" => Field::Action,
+            b"key" => Field::Key,
+            b"value" => Field::Value,
+            b"session" => Field::Session,
+            b"node" => Field::Node,
+            b"error" => Field::Error,
+            b"time" => Field::Time,
+            b"index" => Field::Index,
+            b"upheld/answer" => Field::Answer,
+            _ => return None,
+        })
+    }
+}
+
+/// The fields of one line: their values one after the other, and where each stands.
+#[derive(Default)]
+struct Event {
+    json: Vec<u8>,
+    fields: [Range<usize>; 11],
+}
+
+impl Event {
+    /// Give a field what `read` writes; None where it has a value already.
+    fn set(&mut self, field: Field, read: impl FnOnce(&mut Vec<u8>) -> Option<()>) -> Option<()> {
+        let begin = self.json.len();
+        read(&mut self.json)?;
+        std::mem::replace(&mut self.fields[field as usize], begin..self.json.len()).is_empty().then_some(())
+    }
+
+    fn get(&self, field: Field) -> Option<&[u8]> {
+        Some(&self.json[self.fields[field as usize].clone()]).filter(|text| !text.is_empty())
+    }
+
+    fn unless_null(&self, field: Field) -> Option<&[u8]> {
+        self.get(field).filter(|text| text[0] != b'n')
+    }
+
+    /// NO_TIME where there is none; None where it is no number.
+    fn number(&self, field: Field) -> Option<i64> {
+        match self.unless_null(field) {
+            None => Some(NO_TIME),
+            Some([b'-', digits @ ..]) => Some(-natural(digits)?),
+            Some(digits) => natural(digits),
+        }
+    }
+
+    fn read_edn(&mut self, line: &[u8]) -> Option<()> {
+        let line = line.trim_ascii_start();
+        let mut rest = edn::after_space(line.strip_prefix(b"{").or_else(|| line.strip_prefix(edn::RECORD))?);
+        while let Some(after) = rest.strip_prefix(b":") {
+            let name = edn::word(after)?;
+            rest = edn::after_space(&after[name.len()..]);
+            self.set(Field::named(name)?, |json| edn::take_value(&mut rest, DEPTH_MAX, json))?;
+            rest = edn::after_space(rest);
+        }
+        edn::after_space(rest.strip_prefix(b"}")?).is_empty().then_some(())
+    }
+}
+
+/// The number of so few digits that it has 63 bits.
+fn natural(digits: &[u8]) -> Option<i64> {
+    digits.iter().try_fold(0, |sum, digit| digit.is_ascii_digit().then(|| 10 * sum + i64::from(digit - b'0')))
+}
+
+#[derive(Default)]
+pub struct Columns {
+    /// Of processes, actions, sessions and nodes.
+    pub names: [Vec<i32>; 4],
+    pub keys: Vec<i32>,
+    pub values: Vec<i32>,
+    pub kinds: Vec<u8>,
+    pub times: Vec<i64>,
+    pub lines: Vec<i64>,
+    /// Of those events that have one.
+    pub indices: Vec<i64>,
+    pub rows_with_errors: Vec<usize>,
+    /// In JSON, with commas between them.
+    pub errors: Vec<u8>,
+}
+
+pub struct Reader<'a> {
+    pub notation: Notation,
+    /// Whether `upheld/answer` makes an event ok with that value, as in Jepsen's formats.
+    pub answers: bool,
+    /// Whether a failed cas is ok with the result false.
+    pub observes: bool,
+    /// Of processes, actions, sessions, nodes, and of keys and values.
+    pub tables: [&'a mut Texts; 5],
+    pub columns: Columns,
+    /// Keys and values in turn, which wait for their codes.
+    pub waiting: List,
+}
+
+impl Reader<'_> {
+    /// Read up to the first line that is not plain or has no end; how many bytes and lines that were.
+    pub fn read(&mut self, text: &[u8], first: i64) -> (usize, i64) {
+        let (mut begin, mut number, mut event) = (0, first, Event::default());
+        for end in memchr::memchr_iter(b'\n', text) {
+            let line = &text[begin..end];
+            if self.line(line.strip_suffix(b"\r").unwrap_or(line), number, &mut event).is_none() {
+                break;
+            }
+            (begin, number) = (end + 1, number + 1);
+            if self.waiting.count() >= BATCH {
+                self.code_waiting();
+            }
+        }
+        self.code_waiting();
+        (begin, number - first)
+    }
+
+    fn code_waiting(&mut self) {
+        let codes = self.tables[VALUES].drain(&mut self.waiting);
+        self.columns.keys.extend(codes.iter().step_by(2));
+        self.columns.values.extend(codes.iter().skip(1).step_by(2));
+    }
+
+    fn line(&mut self, line: &[u8], number: i64, event: &mut Event) -> Option<()> {
+        if !line.is_ascii() {
+            std::str::from_utf8(line).ok()?;
+        }
+        event.json.clear();
+        event.fields = Default::default();
+        match self.notation {
+            Notation::Json => json::read(line, event)?,
+            Notation::JsonItem => json::read(line.strip_suffix(b",")?, event)?,
+            Notation::Edn => event.read_edn(line)?,
+            Notation::Log => match log::message(line)? {
+                log::Message::Event(told) => log::read(told, event)?,
+                log::Message::Other => return Some(()),
+            },
+        }
+        self.add(event, number)
+    }
+
+    /// Add it, or nothing where a field asks for a closer look.
+    fn add(&mut self, event: &Event, line: i64) -> Option<()> {
+        let is_string = |text: &[u8]| text[0] == b'"';
+        let is_name = |text: &[u8]| matches!(text[0], b'"' | b'-' | b'0'..=b'9');
+        let process = event.get(Field::Process).filter(|text| is_name(text))?;
+        let action = event.get(Field::Action).filter(|text| is_string(text) && text.is_ascii())?;
+        let [key, session, node, error] =
+            [Field::Key, Field::Session, Field::Node, Field::Error].map(|field| event.unless_null(field));
+        let (time, index) = (event.number(Field::Time)?, event.number(Field::Index)?);
+        (session.is_none_or(is_name) && node.is_none_or(is_string)).then_some(())?;
+        let kind = match event.get(Field::Type)? {
+            b"\"invoke\"" => INVOKE,
+            b"\"ok\"" => OK,
+            b"\"fail\"" => FAIL,
+            b"\"info\"" => INFO,
+            _ => return None,
+        };
+        let (kind, value) = if let Some(answer) = event.get(Field::Answer) {
+            self.answers.then_some((OK, Some(answer)))?
+        } else if self.observes && kind == FAIL && action == b"\"cas\"" {
+            error.is_none().then_some((OK, Some(&b"false"[..])))?
+        } else {
+            (kind, event.get(Field::Value))
+        };
+
+        let columns = &mut self.columns;
+        for (at, name) in [Some(process), Some(action), session, node].into_iter().enumerate() {
+            columns.names[at].push(name.map_or(ABSENT, |name| self.tables[at].code(name)));
+        }
+        self.waiting.push(key.unwrap_or_default());
+        self.waiting.push(value.unwrap_or_default());
+        if let Some(error) = error {
+            columns.errors.extend(columns.rows_with_errors.last().map(|_| b','));
+            columns.errors.extend_from_slice(error);
+            columns.rows_with_errors.push(columns.kinds.len());
+        }
+        if index != NO_TIME {
+            columns.indices.push(index);
+        }
+        columns.kinds.push(kind);
+        columns.times.push(time);
+        columns.lines.push(line);
+        Some(())
+    }
+}

@@ -1,0 +1,150 @@
+//! Distinct values as the JSON that they are, each with a code.
+
+use std::hash::Hasher;
+use std::hint::black_box;
+
+use rustc_hash::FxHasher;
+
+use super::ABSENT;
+
+/// So many texts are looked for at once.
+pub const BATCH: usize = 256;
+/// A table with no more slots stays in the processor's cache.
+const CACHED: usize = 1 << 14;
+
+/// Texts, one after the other.
+pub struct List {
+    bytes: Vec<u8>,
+    bounds: Vec<usize>,
+}
+
+impl Default for List {
+    fn default() -> Self {
+        List { bytes: Vec::new(), bounds: vec![0] }
+    }
+}
+
+impl List {
+    pub fn count(&self) -> usize {
+        self.bounds.len() - 1
+    }
+
+    pub fn get(&self, place: usize) -> &[u8] {
+        &self.bytes[self.bounds[place]..self.bounds[place + 1]]
+    }
+
+    pub fn push(&mut self, text: &[u8]) {
+        self.bytes.extend_from_slice(text);
+        self.bounds.push(self.bytes.len());
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Slot {
+    hash: u32,
+    code: i32,
+}
+
+const FREE: Slot = Slot { hash: 0, code: ABSENT };
+
+/// A hash table with linear probing, which can be asked for many texts at once.
+pub struct Texts {
+    /// In the order in which they were met: the place of each is its code.
+    pub list: List,
+    slots: Vec<Slot>,
+}
+
+impl Default for Texts {
+    fn default() -> Self {
+        Texts { list: List::default(), slots: vec![FREE; 64] }
+    }
+}
+
+impl Texts {
+    pub fn code(&mut self, text: &[u8]) -> i32 {
+        self.code_of(text, hash(text))
+    }
+
+    /// Take all texts out of a batch, and give their codes; an empty one has ABSENT.
+    ///
+    /// In a large table each would wait for memory three times: for its slot, its bounds and its bytes. So these are touched
+    /// first, in loops whose loads do not depend on each other and are waited for together.
+    pub fn drain(&mut self, batch: &mut List) -> Vec<i32> {
+        let texts = (0..batch.count()).map(|place| batch.get(place));
+        let hashes: Vec<u32> = texts.clone().map(hash).collect();
+        if self.slots.len() > CACHED {
+            black_box(hashes.iter().fold(0, |all, &hash| all ^ self.slots[self.home(hash)].hash));
+            let codes: Vec<i32> = hashes.iter().map(|&hash| self.slots[self.find(hash, |_| true)].code).collect();
+            let begins: Vec<usize> = codes.iter().map(|&code| self.list.bounds[code.max(0) as usize]).collect();
+            black_box(begins.iter().fold(0, |all, &begin| all ^ self.list.bytes[begin]));
+        }
+        let codes = texts
+            .zip(hashes)
+            .map(|(text, hash)| if text.is_empty() { ABSENT } else { self.code_of(text, hash) })
+            .collect();
+        batch.bytes.clear();
+        batch.bounds.truncate(1);
+        codes
+    }
+
+    fn code_of(&mut self, text: &[u8], hash: u32) -> i32 {
+        if 2 * self.list.count() > self.slots.len() {
+            self.grow();
+        }
+        let at = self.find(hash, |code| self.list.get(code) == text);
+        if self.slots[at].code == ABSENT {
+            self.slots[at] = Slot { hash, code: self.list.count() as i32 };
+            self.list.push(text);
+        }
+        self.slots[at].code
+    }
+
+    fn home(&self, hash: u32) -> usize {
+        hash as usize & (self.slots.len() - 1)
+    }
+
+    /// The slot that has it, or the free one where it belongs.
+    fn find(&self, hash: u32, is_it: impl Fn(usize) -> bool) -> usize {
+        let mut at = self.home(hash);
+        loop {
+            let slot = self.slots[at];
+            if slot.code == ABSENT || (slot.hash == hash && is_it(slot.code as usize)) {
+                return at;
+            }
+            at = (at + 1) & (self.slots.len() - 1);
+        }
+    }
+
+    #[cold]
+    fn grow(&mut self) {
+        let more = vec![FREE; 2 * self.slots.len()];
+        for slot in std::mem::replace(&mut self.slots, more).into_iter().filter(|slot| slot.code != ABSENT) {
+            let at = self.find(slot.hash, |_| false);
+            self.slots[at] = slot;
+        }
+    }
+}
+
+fn hash(text: &[u8]) -> u32 {
+    let mut hasher = FxHasher::default();
+    hasher.write(text);
+    hasher.finish() as u32
+}
+
+/// The items of a list that has two.
+pub fn halves(text: &[u8]) -> Option<(&[u8], &[u8])> {
+    let items = text.strip_prefix(b"[")?.strip_suffix(b"]")?;
+    let (mut depth, mut is_quoted, mut is_escaped, mut comma) = (0, false, false, None);
+    for (at, byte) in items.iter().enumerate() {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'"' => is_quoted = !is_quoted,
+            _ if is_quoted => is_escaped = *byte == b'\\',
+            b'[' | b'{' => depth += 1,
+            b']' | b'}' => depth -= 1,
+            b',' if depth == 0 && comma.replace(at).is_some() => return None,
+            _ => {}
+        }
+    }
+    comma.map(|at| (&items[..at], &items[at + 1..]))
+}
