@@ -33,17 +33,23 @@ def _answer(history: _History, rows: Sequence[int], algorithm: ModuleType) -> An
 
 
 def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleType, core: Sequence[int]) -> Answer:
-    """Bisects: what has an order has one up to every event. `core` is known to have none in the whole."""
+    """Bisects: what has an order has one up to every event. `core` is known to have none in the whole.
+
+    Mostly the event is the last end of the core, so that and the one before it are tried first. It is a later one where an
+    operation that was still open could have explained the core.
+    """
     ends = sorted((row for row in rows if history.ended[row] >= 0), key=history.ended.__getitem__)
     known = max(history.ended[row] for row in core)
-    low, high = 0, next(at for at, row in enumerate(ends) if history.ended[row] >= known)
+    likely = next(at for at, row in enumerate(ends) if history.ended[row] >= known)
+    low, high, guesses = 0, len(ends) - 1, iter((likely, max(likely - 1, 0)))
     while low < high:
-        middle = (low + high) // 2
+        guess = next((each for each in guesses if low <= each < high), None)
+        middle = (low + high) // 2 if guess is None else guess
         operations, kept = history.until(history.ended[ends[middle]], rows)
         found = algorithm.decide(operations)
         if isinstance(found, Core):
             core, high = [kept[each] for each in found.operations], middle
-        else:
+        elif found is not None or guess is None:
             low = middle + 1
     return core, ends[low]
 

@@ -70,6 +70,9 @@ fn verdict(history: &History, rows: &[u32], (decide, explains): Algorithm, codes
 }
 
 /// Bisects: what has an order has one up to every event. `core` is known to have none in the whole.
+///
+/// Mostly the event is the last end of the core, so that and the one before it are tried first. It is a later one where an
+/// operation that was still open could have explained the core.
 fn first_impossible(
     history: &History,
     rows: &[u32],
@@ -80,14 +83,16 @@ fn first_impossible(
     let mut ends: Vec<u32> = rows.iter().copied().filter(|&row| history.ended[row as usize] >= 0).collect();
     ends.sort_unstable_by_key(|&row| history.ended[row as usize]);
     let known = core.iter().map(|&row| history.ended[row as usize]).max().unwrap_or(i64::MAX);
-    let (mut low, mut high) = (0, ends.partition_point(|&row| history.ended[row as usize] < known).min(ends.len() - 1));
+    let likely = ends.partition_point(|&row| history.ended[row as usize] < known);
+    let (mut low, mut high, mut guesses) = (0, ends.len() - 1, [likely, likely.saturating_sub(1)].into_iter());
     while low < high {
-        let middle = (low + high) / 2;
+        let guess = guesses.find(|guess| (low..high).contains(guess));
+        let middle = guess.unwrap_or((low + high) / 2);
         let (operations, kept) = history.until(history.ended[ends[middle] as usize], rows, codes);
-        if let Decision::Core(found) = decide(&operations) {
-            (core, high) = (found.into_iter().map(|each| kept[each as usize]).collect(), middle);
-        } else {
-            low = middle + 1;
+        match decide(&operations) {
+            Decision::Core(found) => (core, high) = (found.iter().map(|&each| kept[each as usize]).collect(), middle),
+            Decision::Open if guess.is_some() => {}
+            _ => low = middle + 1,
         }
     }
     Verdict::Refuted { event: ends[low], core }

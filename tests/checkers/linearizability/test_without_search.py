@@ -134,3 +134,13 @@ def test_whoever_seemed_to_write_what_was_read_and_failed_later_is_in_the_story(
     verdict = Linearizable(Register()).check(parse("1 invoke write 2\n0 invoke read\n0 ok read 2\n1 fail write"))
     assert isinstance(verdict, Refuted)
     assert "write(2) had failed" in verdict.anomaly.story[0]
+
+
+@pytest.mark.parametrize("engine", [None, "pure"])
+def test_an_element_may_have_gone_until_all_who_may_have_taken_it_have_answered(engine: Any) -> None:
+    passed = "".join(f"0 invoke enqueue {n}\n0 ok enqueue\n0 invoke dequeue\n0 ok dequeue {n}\n" for n in range(4, 110))
+    added = "".join(f"0 invoke enqueue {n}\n0 ok enqueue\n" for n in (1, 2, 3))
+    history = parse(f"{passed}{added}1 invoke dequeue\n0 invoke dequeue\n0 ok dequeue 2\n1 ok dequeue 3")
+    verdict = Linearizable(Queue(), engine=engine).check(history)
+    assert isinstance(verdict, Refuted)
+    assert verdict.evidence["first_impossible_event"] == len(history) - 1
