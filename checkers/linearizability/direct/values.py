@@ -105,7 +105,7 @@ class Values:
 
     def placed(self, told: Integers) -> Integers:
         """The same, with lists behind the codes of all values; when everything is told."""
-        return np.where(told >= LISTS, told - LISTS + self.count, told)
+        return np.where(told >= LISTS, told - LISTS + self.count, told) if self._lists else told
 
     @property
     def lists(self) -> Lists:
@@ -125,7 +125,7 @@ class Values:
             raise Unfit
         sizes = np.zeros(len(codes), dtype=np.int64)
         sizes[~is_start] = np.diff(found.starts)
-        return Lists(found.elements + 1, np.cumsum((0, *sizes)))
+        return Lists(found.elements + 1, np.append(0, sizes.cumsum()))
 
     def _elements(self, codes: Integers) -> Lists:
         """The elements of these lists; null has none, unless there was something else at first."""

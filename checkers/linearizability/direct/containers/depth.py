@@ -12,7 +12,7 @@ class Depth:
     """A segment tree over moments: node n is above 2n and 2n + 1, and the last half of the nodes are the moments."""
 
     def __init__(self, never: int) -> None:
-        self._size = 1 << never.bit_length()
+        self._size = 1 << (never - 1).bit_length()
         self._least = [0] * (2 * self._size)  # the least depth in each node, as far as the nodes above it add nothing
         self._more = [0] * (2 * self._size)  # what each node adds to all in it: to the depth,
         self._sum = [0] * (2 * self._size)  # and to the sum of the elements that make it up

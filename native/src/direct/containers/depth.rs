@@ -1,6 +1,6 @@
 //! How many elements are certainly inside at each moment, while they are left out one by one.
 
-use super::Contents;
+use super::{Contents, Window};
 
 /// More than there can be: the depth of a moment that was taken.
 const TAKEN: i32 = i32::MAX / 2;
@@ -19,7 +19,7 @@ struct Node {
 
 impl Depth {
     pub fn new(contents: &Contents) -> Self {
-        let nodes = 2 * (contents.moments.never() as usize + 1).next_power_of_two();
+        let nodes = 2 * (contents.moments.never() as usize).next_power_of_two();
         Self(vec![Node::default(); nodes])
     }
 
@@ -30,7 +30,7 @@ impl Depth {
         if left >= right {
             return;
         }
-        let ends = [left, right - 1];
+        let mut ends = [left, right - 1];
         while left < right {
             if left % 2 == 1 {
                 self.add(left, element, times);
@@ -42,12 +42,38 @@ impl Depth {
             }
             (left, right) = (left / 2, right / 2);
         }
-        ends.into_iter().for_each(|moment| self.settle(moment));
+        while ends[0] != ends[1] {
+            ends = ends.map(|node| node / 2);
+            ends.into_iter().for_each(|node| self.renew(node));
+        }
+        self.settle(ends[0]);
     }
 
-    /// Takes the first moment of this depth, which has to be the least, and tells the sum of the elements there.
-    pub fn take(&mut self, depth: i32) -> Option<(u32, u32)> {
-        if self.0[1].least != depth {
+    /// Takes all moments at which no element is inside, and appends them in ascending stretches.
+    pub fn take_clear(&mut self, clear: &mut Vec<Window>) {
+        self.clear_below(1, clear);
+    }
+
+    /// No node takes more away than it added, so that those above one of depth 0 add nothing.
+    fn clear_below(&mut self, node: usize, clear: &mut Vec<Window>) {
+        if self.0[node].least != 0 {
+            return;
+        }
+        let Some(moment) = node.checked_sub(self.0.len() / 2).map(|moment| moment as u32) else {
+            self.clear_below(2 * node, clear);
+            self.clear_below(2 * node + 1, clear);
+            return self.renew(node);
+        };
+        self.0[node].least = TAKEN;
+        match clear.last_mut() {
+            Some(stretch) if stretch.last + 1 == moment => stretch.last = moment,
+            _ => clear.push(Window { first: moment, last: moment }),
+        }
+    }
+
+    /// Takes the first moment at which one element is inside, and tells which. None may be clear.
+    pub fn take_alone(&mut self) -> Option<(u32, u32)> {
+        if self.0[1].least != 1 {
             return None;
         }
         let (mut node, moments) = (1, self.0.len() / 2);
@@ -72,7 +98,11 @@ impl Depth {
     fn settle(&mut self, mut node: usize) {
         while node > 1 {
             node /= 2;
-            self.0[node].least = self.0[2 * node].least.min(self.0[2 * node + 1].least) + self.0[node].more;
+            self.renew(node);
         }
+    }
+
+    fn renew(&mut self, node: usize) {
+        self.0[node].least = self.0[2 * node].least.min(self.0[2 * node + 1].least) + self.0[node].more;
     }
 }

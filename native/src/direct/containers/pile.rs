@@ -19,7 +19,7 @@ pub struct Pile<'a> {
     /// When each operation takes effect; NEVER as long as it waits.
     pub moments: Vec<u32>,
     /// Moments at which each element is the only one.
-    alone: Vec<Vec<u32>>,
+    alone: Vec<Vec<Window>>,
 }
 
 impl<'a> Pile<'a> {
@@ -30,7 +30,7 @@ impl<'a> Pile<'a> {
             operations.push((element.added, element.adder, each));
             operations.extend(contents.shows(each).map(|(show, window)| (window, show, each)));
         }
-        operations.sort_unstable_by_key(|&(window, operation, _)| (window.first, operation));
+        operations.sort_unstable_by_key(|&(window, operation, _)| u64::from(window.first) << 32 | u64::from(operation));
         let all = 0..operations.len();
         let mut looks = vec![0..0; contents.elements.len()];
         for &each in elements {
@@ -60,13 +60,14 @@ impl<'a> Pile<'a> {
     pub fn order(&mut self, elements: &[u32]) -> Result<Vec<u32>, Vec<u32>> {
         let (mut order, mut clear, mut free) = (Vec::with_capacity(elements.len()), vec![], vec![]);
         while order.len() < elements.len() {
-            while let Some(moment) = clear.pop().or_else(|| Some(self.depth.take(0)?.0)) {
-                self.serve(self.all.clone(), moment, &mut free);
-            }
+            clear.reverse();
+            self.depth.take_clear(&mut clear);
+            clear.drain(..).for_each(|stretch| self.serve(self.all.clone(), stretch, &mut free));
             if free.is_empty() {
-                let Some((moment, element)) = self.depth.take(1) else {
+                let Some((moment, element)) = self.depth.take_alone() else {
                     return Err(elements.iter().copied().filter(|&each| self.left[each as usize] > 0).collect());
                 };
+                let moment = Window { first: moment, last: moment };
                 self.alone[element as usize].push(moment);
                 self.serve(self.looks[element as usize].clone(), moment, &mut free);
             }
@@ -79,9 +80,10 @@ impl<'a> Pile<'a> {
         Ok(order)
     }
 
-    /// Lets all of these operations happen that can do so at this moment; notes elements for which none waits any more.
-    fn serve(&mut self, among: Range<usize>, moment: u32, free: &mut Vec<u32>) {
-        while let Some(found) = self.waiting.take(among.clone(), moment) {
+    /// Lets all of these operations happen that can do so in this stretch; notes elements for which none waits any more.
+    fn serve(&mut self, mut among: Range<usize>, stretch: Window, free: &mut Vec<u32>) {
+        while let Some((found, moment)) = self.waiting.take(among.clone(), stretch) {
+            among.start = found + 1;
             let (operation, element) = self.operations[found];
             if self.moments[operation as usize] == NEVER {
                 self.moments[operation as usize] = moment;

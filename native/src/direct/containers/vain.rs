@@ -6,6 +6,9 @@ use super::{Clash, Contents, Free};
 
 /// When each of them did, if nothing else is in the way.
 pub fn vain_moments(contents: &Contents, free: &mut Free) -> Result<Vec<(u32, u32)>, Clash> {
+    if contents.vain.is_empty() {
+        return Ok(vec![]);
+    }
     contents.elements.iter().for_each(|element| free.close(element.added.last, element.taken.first));
     let mut found = |&each: &u32| {
         let window = contents.moments.windows[each as usize];

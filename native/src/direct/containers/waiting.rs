@@ -22,13 +22,14 @@ impl Waiting {
         Self { first: windows.iter().map(|window| window.first).collect(), last }
     }
 
-    /// Takes the first of these windows that has this moment in it. They have to be in the order of their beginnings.
-    pub fn take(&mut self, among: Range<usize>, moment: u32) -> Option<usize> {
-        let begun = self.first[among.clone()].partition_point(|&first| first <= moment);
-        let (size, mut node) = (self.last.len() / 2, self.last.len() / 2 + among.start);
-        if begun == 0 {
+    /// Takes the first of these windows that meets a stretch of moments, and tells the first that they share. They have to be in
+    /// the order of their beginnings.
+    pub fn take(&mut self, among: Range<usize>, stretch: Window) -> Option<(usize, u32)> {
+        if among.is_empty() {
             return None;
         }
+        let (size, moment) = (self.last.len() / 2, stretch.first);
+        let mut node = size + among.start;
         while self.last[node] <= moment {
             node >>= node.trailing_ones(); // up to where there is something on the right
             if node == 0 {
@@ -40,14 +41,17 @@ impl Waiting {
             node = 2 * node + usize::from(self.last[2 * node] <= moment);
         }
         let found = node - size;
-        if found >= among.start + begun {
+        if found >= among.end || self.first[found] > stretch.last {
             return None;
         }
         self.last[node] = 0;
         while node > 1 {
             node /= 2;
-            self.last[node] = self.last[2 * node].max(self.last[2 * node + 1]);
+            let last = self.last[2 * node].max(self.last[2 * node + 1]);
+            if std::mem::replace(&mut self.last[node], last) == last {
+                break;
+            }
         }
-        Some(found)
+        Some((found, self.first[found].max(moment)))
     }
 }
