@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from bisect import bisect
 from collections.abc import Mapping, Sequence
 from typing import Final
 
@@ -54,7 +53,7 @@ def _placed_in(operations: Operations, order: Sequence[int]) -> tuple[list[int] 
                 stuck.append(each)
             else:
                 unexplained.setdefault(gap[each], []).append(each)
-    writes = _replaced(operations, gaps, unexplained, _unseen(operations, order, mine))
+    writes = _replaced(operations, unexplained, _unseen(operations, order, mine))
     if stuck or writes is None:
         by_gap = sorted((at, operations.ended[each], each) for at, some in unexplained.items() for each in some)
         return None, stuck or [each for _, _, each in by_gap]
@@ -80,13 +79,10 @@ def _unseen(operations: Operations, order: Sequence[int], mine: Sequence[int]) -
 
 
 def _replaced(
-    operations: Operations, gaps: _Gaps, unexplained: Mapping[int, Sequence[int]], unseen: Sequence[int]
+    operations: Operations, unexplained: Mapping[int, Sequence[int]], unseen: Sequence[int]
 ) -> dict[int, int] | None:
     """For each of these gaps a write that took effect there, before the refused operations that need it; None if they are too few."""
-    latest = {
-        gap: min(gaps.last_before(gap), *(operations.ended[each] for each in refused))
-        for gap, refused in unexplained.items()
-    }
+    latest = {gap: min(operations.ended[each] for each in refused) for gap, refused in unexplained.items()}
     first = sorted(latest, key=lambda gap: (latest[gap], gap))
     if len(unseen) < len(first) or any(
         operations.began[write] > latest[gap] for gap, write in zip(first, unseen, strict=False)
@@ -126,10 +122,6 @@ class _Gaps:
         """The last gap that holds the same as this one; behind all where something must find it there."""
         gap = self.change[since] - 1
         return gap if gap == self.end or found(self.operations, self.order[gap]) is None else self.end + 1
-
-    def last_before(self, gap: int) -> int:
-        """The last place in real time by which nothing had ended that is behind a gap."""
-        return bisect(self.earliest, gap) - 1
 
     def first_without(self, value: int, since: int) -> int:
         """The first gap from this one on where the cell does not hold that."""

@@ -8,7 +8,6 @@ from the bottom to the top, and those contradict each other of which none can be
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import accumulate
 
 from . import containers
 from .containers import Contents, Element, Free, Kind, Nested, Pile, vain_moments
@@ -43,7 +42,7 @@ def _row(contents: Contents, each: int, pile: Pile) -> list[tuple[int, int]]:
     element = contents.elements[each]
     looks = sorted(element.looks, key=lambda look: (pile.moments[look], look))
     row = [element.adder, *looks, *([] if element.taker is None else [element.taker])]
-    return list(zip(accumulate((pile.moments[operation] for operation in row), max), row, strict=True))
+    return [(pile.moments[operation], operation) for operation in row]
 
 
 def _due(contents: Contents) -> list[int]:
@@ -83,7 +82,7 @@ class _Sights:
         for element in contents.elements:
             shows = (window for show, window in contents.shows(element) if looks or show == element.taker)
             sights += [(element.added.last + 1, window) for window in shows]
-        found, free = [never] * (never + 1), Free(never)
+        found, free = [never] * never, Free(never)
         for first, window in sorted(sights, key=lambda sight: sight[1].last):
             for moment in free.taken(first, window.first):
                 found[moment] = window.last

@@ -12,7 +12,7 @@ use super::{Decision, Operations, NEVER};
 pub const ADD: u8 = 0;
 pub const LOOK: u8 = 1;
 
-/// For each element who saw it last, counted from 2; 1 where nobody did, and 0 where it was not added.
+/// For each element who saw it last, counted from 2; 1 where nobody did since it was added, and 0 where it never was.
 #[derive(Default)]
 pub struct GrowingSet {
     elements: Vec<u32>,
@@ -27,7 +27,7 @@ impl Shown for GrowingSet {
         let element = element as usize;
         self.elements.resize(self.elements.len().max(element + 1), 0);
         self.count += usize::from(self.elements[element] == 0);
-        self.elements[element] = self.elements[element].max(1);
+        self.elements[element] = 1;
     }
 
     fn is(&mut self, elements: &[u32]) -> bool {

@@ -59,8 +59,7 @@ fn placed_in(operations: &Operations, order: Vec<u32>) -> Result<Vec<u32>, Vec<u
         gap[each as usize] = at;
     }
     unexplained.sort_unstable();
-    let Some(writes) = replaced(&gaps, &unexplained, unseen(operations, &order, &refused)).filter(|_| stuck.is_empty())
-    else {
+    let Some(writes) = replaced(&unexplained, unseen(operations, &order, &refused)).filter(|_| stuck.is_empty()) else {
         return Err(if stuck.is_empty() { unexplained.into_iter().map(|(_, _, each)| each).collect() } else { stuck });
     };
     let number = |at: u32, within: usize| 4 * at as usize + within;
@@ -92,17 +91,12 @@ fn unseen<'a>(operations: &'a Operations, order: &[u32], refused: &[u32]) -> imp
 }
 
 /// For each gap with refused operations that need it, which are sorted by gaps and ends, a write that took effect there before
-/// them; None if there are too few.
-fn replaced(
-    gaps: &Gaps,
-    unexplained: &[(u32, u32, u32)],
-    mut unseen: impl Iterator<Item = (u32, u32)>,
-) -> Option<Vec<(u32, u32)>> {
+/// them; None if there are too few. Whatever is behind such a gap ends after they do.
+fn replaced(unexplained: &[(u32, u32, u32)], mut unseen: impl Iterator<Item = (u32, u32)>) -> Option<Vec<(u32, u32)>> {
     let first_of_each = unexplained.chunk_by(|one, other| one.0 == other.0).map(|same| same[0]);
-    let mut latest: Vec<(u32, u32)> =
-        first_of_each.map(|(at, ended, _)| (ended.min(gaps.last_before(at)), at)).collect();
+    let mut latest: Vec<(u32, u32)> = first_of_each.map(|(at, ended, _)| (ended, at)).collect();
     latest.sort_unstable();
-    let write = |(latest, at)| unseen.next().filter(|&(_, began)| began <= latest).map(|(write, _)| (at, write));
+    let write = |(latest, at)| unseen.next().filter(|&(_, began)| began < latest).map(|(write, _)| (at, write));
     latest.into_iter().map(write).collect()
 }
 
@@ -153,11 +147,6 @@ impl<'a> Gaps<'a> {
         let gap = self.change[since as usize] - 1;
         let next = self.order.get(gap as usize);
         Some(gap).filter(|_| next.is_none_or(|&next| found(self.operations, next as usize).is_none()))
-    }
-
-    /// The last place in real time by which nothing had ended that is behind a gap.
-    fn last_before(&self, gap: u32) -> u32 {
-        self.earliest.partition_point(|&earliest| earliest <= gap) as u32 - 1
     }
 
     /// The first gap from this one on where the cell does not hold that.

@@ -57,7 +57,8 @@ fn lasts(contents: &Contents, element: u32) -> bool {
     element.added.last < element.taken.first
 }
 
-/// The operations on an element as they follow each other, with moments at which each can take effect.
+/// The operations on an element as they follow each other, with moments at which each can take effect. These ascend:
+/// two that stood the wrong way round would lie in both windows, and the pile would have given both the same one.
 fn row(contents: &Contents, element: u32, moments: &[u32]) -> Vec<(u32, u32)> {
     let Element { adder, taker, .. } = contents.elements[element as usize];
     let at = |&each: &u32| (moments[each as usize], each);
@@ -65,9 +66,6 @@ fn row(contents: &Contents, element: u32, moments: &[u32]) -> Vec<(u32, u32)> {
     row.sort_unstable();
     row.insert(0, at(&adder));
     row.extend(Some(taker).filter(|&taker| taker != NEVER).iter().map(at));
-    for next in 1..row.len() {
-        row[next].0 = row[next].0.max(row[next - 1].0);
-    }
     row
 }
 
@@ -123,7 +121,7 @@ fn next_sight(contents: &Contents, looks: bool) -> Vec<u32> {
     });
     let by_end = vain.chain(shows).map(|(from, window)| (window.last as usize, (from, window.first)));
     let (by_end, starts) = parted(by_end, never as usize);
-    let (mut found, mut free) = (vec![never; never as usize + 1], Free::new(never));
+    let (mut found, mut free) = (vec![never; never as usize], Free::new(never));
     for (last, range) in (0..).zip(starts.windows(2)) {
         for &(from, before) in &by_end[range[0] as usize..range[1] as usize] {
             free.take(from, before, |moment| found[moment as usize] = last);

@@ -14,6 +14,9 @@ impl Object for UniqueIds {
     }
 
     fn does(&mut self, operations: &Operations, each: usize) -> bool {
+        if operations.is_pending(each) {
+            return true;
+        }
         let id = operations.answer[each] as usize;
         self.0.resize(self.0.len().max(id + 1), false);
         !std::mem::replace(&mut self.0[id], true)
@@ -23,7 +26,7 @@ impl Object for UniqueIds {
 /// O(operations). Those that never heard an id may have got none.
 pub fn decide(operations: &Operations) -> Decision {
     let told = (0..operations.len() as u32).filter(|&each| !operations.is_pending(each as usize));
-    let mut owner = vec![NEVER; operations.len() + 1];
+    let mut owner = vec![];
     for each in told.clone() {
         let id = operations.answer[each as usize] as usize;
         owner.resize(owner.len().max(id + 1), NEVER);

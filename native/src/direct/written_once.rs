@@ -124,8 +124,8 @@ impl<'a> Values<'a> {
 
     /// What says that there were values each of which came right behind another one.
     fn circle(&self, value: u32) -> Contradiction {
-        let next = |&value: &u32| Some(self.next[value as usize]).filter(|&next| next != NEVER);
-        let around = std::iter::successors(Some(value), next).take(self.next.len() + 1);
+        let next = |&each: &u32| Some(self.next[each as usize]).filter(|&next| next != value);
+        let around = std::iter::successors(Some(value), next);
         around.map(|value| self.shown[value as usize]).collect()
     }
 
