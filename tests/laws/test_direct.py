@@ -2,7 +2,7 @@
 
     UPHELD_LAWS=long pytest tests/laws/test_direct.py
 
-judges 10,000 histories of each object; `native/laws` holds the native algorithms alone against brute force, a million a minute.
+judges 10,000 histories of each object; `native/laws` holds the native algorithms alone against brute force, on a million.
 """
 
 from __future__ import annotations

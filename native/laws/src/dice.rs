@@ -15,6 +15,10 @@ impl Dice {
         ((self.roll() >> 32) * u64::from(count) >> 32) as u32
     }
 
+    pub fn pick<Thing: Copy>(&mut self, things: &[Thing]) -> Thing {
+        things[self.below(things.len() as u32) as usize]
+    }
+
     /// Whether something happens that does so in this many of a hundred cases.
     pub fn chance(&mut self, percent: u32) -> bool {
         self.below(100) < percent

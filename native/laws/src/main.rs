@@ -1,87 +1,75 @@
-//! Every algorithm that decides without a search, against brute force.
+//! Every algorithm that decides linearizability, against brute force.
 //!
-//!     cargo run --release --manifest-path native/laws/Cargo.toml -- [HISTORIES] [OBJECT...]
+//!     cargo run --release --manifest-path native/laws/Cargo.toml -- [HISTORIES] [LAW...]
 //!
-//! Draws so many small histories of each object (a million), half of them with operations that never completed, most of
-//! them disturbed. An order that an algorithm finds is replayed, and a core is refuted by trying every order. Prints a line
-//! for each object, and the first history on which the two disagree. Exit status: 1 where there is one, or where an algorithm
-//! leaves more open than its object allows.
+//! Draws so many small histories (a million) of each object, such as `queue`, and for the `search`; and fewer for the other
+//! laws of each object, such as `queue/long`. Prints a line for each law, or the first history that breaks it. Exit status: 1
+//! where there is one, or where an algorithm leaves more open than its object allows; 2 where there is no such law.
 
+mod definition;
 mod dice;
 #[path = "../../src/direct/mod.rs"]
 #[allow(dead_code)]
 mod direct;
 mod histories;
+mod laws;
+#[path = "../../src/linearizability/mod.rs"]
+#[allow(dead_code, unused_imports)]
+mod linearizability;
+#[cfg(feature = "mutants")]
+mod mutants;
 mod object;
 mod objects;
 #[path = "../../src/parted.rs"]
 mod parted;
 
-use dice::Dice;
-use direct::{Decision, Operations, NEVER, UNTOLD};
-use object::{has_order, is_explained, Object};
+use std::process::ExitCode;
 
-const LONGEST: u32 = 10;
+use direct::history::Verdict;
+use laws::Law;
 
-fn main() {
+#[cfg(feature = "mutants")]
+use mutants::main;
+
+#[cfg(not(feature = "mutants"))]
+fn main() -> ExitCode {
     let mut asked: Vec<String> = std::env::args().skip(1).collect();
     let count = asked.first().and_then(|first| first.parse().ok());
     if count.is_some() {
         asked.remove(0);
     }
-    let wrong = objects::laws()
-        .into_iter()
-        .filter(|(name, _)| asked.is_empty() || asked.iter().any(|each| each == name))
-        .filter(|(name, holds)| !holds(name, count.unwrap_or(1_000_000)))
-        .count();
-    std::process::exit(i32::from(wrong > 0));
+    let mut laws: Vec<Law> = objects::direct_laws().into_iter().chain(objects::search_laws()).collect();
+    if let Some(unknown) = asked.iter().find(|name| !laws.iter().any(|law| law.is_called(name))) {
+        eprintln!("There is no law {unknown}; ask for 0 histories to see all names.");
+        return ExitCode::from(2);
+    }
+    laws.retain(|law| asked.is_empty() || asked.iter().any(|name| law.is_called(name)));
+    let count = |law: &Law| law.cases(count.unwrap_or(1_000_000));
+    let held: Vec<u64> = laws.iter().filter(|law| holds(law, count(law))).map(count).collect();
+    println!("{} of {} laws hold, on {} histories", held.len(), laws.len(), held.iter().sum::<u64>());
+    ExitCode::from(u8::from(held.len() < laws.len()))
 }
 
-/// Whether an algorithm agrees with the definition on so many histories; prints what was seen.
-pub fn holds<O: Object>(name: &str, object: &O, count: u64) -> bool {
-    let (mut orders, mut cores, mut open) = (0u64, 0u64, 0u64);
+/// Whether a law holds on so many histories; prints what was seen.
+fn holds(law: &Law, count: u64) -> bool {
+    let (name, mut upheld, mut refuted, mut open) = (&law.name, 0u64, 0u64, 0u64);
     for seed in 0..count {
-        let operations = histories::drawn(object, &mut Dice(seed), LONGEST);
-        let decision = object.decide(&operations);
-        if let Some(wrong) = fault(object, &operations, &decision) {
-            println!("{name}: {wrong} (seed {seed})\n{decision:?}\n{operations:#?}");
+        let case = law.case(seed);
+        let verdicts = case.verdicts();
+        if let Some(fault) = case.fault(&verdicts) {
+            println!("{name}: {fault} (seed {seed})\n{verdicts:?}\n{}", case.shown());
             return false;
         }
-        *match decision {
-            Decision::Order(_) => &mut orders,
-            Decision::Core(_) => &mut cores,
-            Decision::Open => &mut open,
+        *match verdicts.iter().find(|verdict| !matches!(verdict, Verdict::Order(_))) {
+            None => &mut upheld,
+            Some(Verdict::Open) => &mut open,
+            Some(_) => &mut refuted,
         } += 1;
     }
-    println!("{name}: {count} histories agree: {orders} have an order, {cores} have none, {open} were left open");
-    let is_rarely_open = open * 100 <= count * object.open_max();
+    println!("{name}: {count} histories agree: {upheld} upheld, {refuted} refuted, {open} left open");
+    let is_rarely_open = open * 100 <= count.max(1000) * law.open_max; // a share of fewer says little
     if !is_rarely_open {
-        println!("{name}: more than {} % were left open", object.open_max());
+        println!("{name}: more than {} % were left open", law.open_max);
     }
     is_rarely_open
-}
-
-fn fault<O: Object>(object: &O, operations: &Operations, decision: &Decision) -> Option<&'static str> {
-    match decision {
-        Decision::Order(order) if !is_explained(object, operations, order) => Some("the order explains nothing"),
-        Decision::Core(core) if has_order(object, &where_only_these_are_known(object, operations, core)) => {
-            Some("the core has an order")
-        }
-        Decision::Core(_) if has_order(object, operations) => Some("there is an order"),
-        _ => None,
-    }
-}
-
-/// The history in which nobody heard an answer but these, without what has nothing to do with them.
-fn where_only_these_are_known<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Operations {
-    let left_out = |each: u32| !core.contains(&each);
-    let numbers = 0..operations.len() as u32;
-    let (mut part, kept) = (
-        operations.clone(),
-        numbers.filter(|&each| !left_out(each) || !object.is_apart(operations, each as usize, core)),
-    );
-    for each in (0..operations.len()).filter(|&each| left_out(each as u32)) {
-        (part.answer[each], part.ended[each]) = (UNTOLD, NEVER);
-    }
-    part.only(&kept.collect::<Vec<u32>>())
 }

@@ -1,60 +1,58 @@
 //! Containers, which differ in what they hand out next.
 
+use std::ops::Range;
+
 use crate::dice::Dice;
 use crate::direct::containers::contents::{ADD, LOOK, TAKE};
-use crate::direct::{Decision, Operations, NULL};
-use crate::object::{Call, Object};
+use crate::direct::{Operations, NULL};
+use crate::object::{Call, Object, Told};
 
-pub struct Container {
-    /// The places of the elements that may be next, among those that wait in the order in which they came.
-    pub next: fn(&[u32]) -> Vec<usize>,
-    pub decide: fn(&Operations) -> Decision,
+#[derive(Clone, PartialEq)]
+pub enum Container {
+    Bag,
+    PriorityQueue,
+    Queue,
+    Stack,
 }
 
-pub fn first(_: &[u32]) -> Vec<usize> {
-    vec![0]
-}
+impl Container {
+    /// The places of the elements that may be next, among those that wait.
+    fn next(&self, waiting: &[u32]) -> Range<usize> {
+        match self {
+            Self::Queue => 0..1,
+            Self::Stack => waiting.len() - 1..waiting.len(),
+            _ => 0..waiting.partition_point(|&each| self.rank(each) == self.rank(waiting[0])),
+        }
+    }
 
-pub fn last(waiting: &[u32]) -> Vec<usize> {
-    vec![waiting.len() - 1]
-}
-
-pub fn any(waiting: &[u32]) -> Vec<usize> {
-    (0..waiting.len()).collect()
-}
-
-pub fn lowest(waiting: &[u32]) -> Vec<usize> {
-    let lowest = waiting.iter().copied().map(rank).min();
-    (0..waiting.len()).filter(|&at| Some(rank(waiting[at])) == lowest).collect()
-}
-
-/// Where an element stands in a priority queue; some have the same rank.
-fn rank(element: u32) -> u32 {
-    element * 5 % 7
+    /// Where an element stands in a priority queue; some have the same rank.
+    fn rank(&self, element: u32) -> u32 {
+        if *self == Self::PriorityQueue {
+            element * 3 % 5
+        } else {
+            0
+        }
+    }
 }
 
 impl Object for Container {
+    /// What waits: in the order in which it came where that matters, and else by rank.
     type State = Vec<u32>;
-
-    fn start(&self) -> Vec<u32> {
-        vec![]
-    }
-
-    fn step(&self, state: &Vec<u32>, call: Call) -> Option<(Vec<u32>, u32)> {
-        let mut all = self.outcomes(state, call);
-        Some(all.swap_remove(call.second as usize % all.len()))
-    }
 
     fn outcomes(&self, state: &Vec<u32>, call: Call) -> Vec<(Vec<u32>, u32)> {
         if call.deed == ADD {
-            return vec![([&state[..], &[call.first]].concat(), NULL)];
+            let mut after = [&state[..], &[call.first]].concat();
+            if matches!(self, Self::Bag | Self::PriorityQueue) {
+                after.sort_by_key(|&each| (self.rank(each), each));
+            }
+            return vec![(after, NULL)];
         }
         if state.is_empty() {
             return vec![(vec![], NULL)];
         }
         let after =
             |at: usize| if call.deed == LOOK { state.clone() } else { [&state[..at], &state[at + 1..]].concat() };
-        (self.next)(state).into_iter().map(|at| (after(at), state[at])).collect()
+        self.next(state).map(|at| (after(at), state[at])).collect()
     }
 
     fn draw(&self, dice: &mut Dice, state: &Vec<u32>, fresh: u32) -> Call {
@@ -66,20 +64,27 @@ impl Object for Container {
         } else {
             TAKE
         };
-        let (first, second) = if deed == ADD { (fresh, rank(fresh)) } else { (0, dice.below(12)) };
-        Call { deed, first, second }
+        let is_odd = fresh == 4 && dice.chance(1); // null, or an element that may have come before
+        let first = if deed != ADD {
+            0
+        } else if is_odd {
+            dice.below(fresh)
+        } else {
+            fresh
+        };
+        Call { deed, first, second: self.rank(first) }
     }
 
     fn lie(&self, dice: &mut Dice, call: Call) -> u32 {
-        if call.deed == ADD {
+        if call.deed == ADD && dice.chance(95) {
             NULL
         } else {
             dice.below(8)
         }
     }
 
-    fn decide(&self, operations: &Operations) -> Decision {
-        (self.decide)(operations)
+    fn tells(&self, _deed: u8) -> [Told; 3] {
+        [Told::Value, Told::Number, Told::Value]
     }
 
     fn open_max(&self) -> u64 {

@@ -1,21 +1,17 @@
 //! A counter that is only added to.
 
 use crate::dice::Dice;
-use crate::direct::counter::{decide, ADD, LOOK};
-use crate::direct::{counter, Decision, Operations};
-use crate::object::{proven, Call, Object};
+use crate::direct::counter::{ADD, LOOK};
+use crate::object::{Call, Object};
 
+#[derive(Clone)]
 pub struct Counter;
 
 impl Object for Counter {
     type State = u32;
 
-    fn start(&self) -> u32 {
-        0
-    }
-
-    fn step(&self, &count: &u32, call: Call) -> Option<(u32, u32)> {
-        Some(if call.deed == ADD { (count + 1, 0) } else { (count, count) })
+    fn outcomes(&self, &count: &u32, call: Call) -> Vec<(u32, u32)> {
+        vec![if call.deed == ADD { (count + 1, 0) } else { (count, count) }]
     }
 
     fn draw(&self, dice: &mut Dice, _count: &u32, _fresh: u32) -> Call {
@@ -28,9 +24,5 @@ impl Object for Counter {
         } else {
             0
         }
-    }
-
-    fn decide(&self, operations: &Operations) -> Decision {
-        proven::<counter::Counter>(operations, decide(operations))
     }
 }

@@ -1,24 +1,23 @@
 //! A set that is only added to. Its elements are the bits of a number.
 
-use super::lists;
+use super::lists::Codes;
 use crate::dice::Dice;
-use crate::direct::growing_set::{decide, ADD, LOOK};
-use crate::direct::{growing_set, lists::Showing, Decision, Operations};
-use crate::object::{proven, Call, Object};
+use crate::direct::growing_set::{ADD, LOOK};
+use crate::direct::lists::Lists;
+use crate::object::{Call, Object, Told};
 
-pub struct GrowingSet;
+#[derive(Clone, Default)]
+pub struct GrowingSet {
+    codes: Codes,
+}
 
 const ELEMENTS: u32 = 6;
 
 impl Object for GrowingSet {
     type State = u32;
 
-    fn start(&self) -> u32 {
-        0
-    }
-
-    fn step(&self, &set: &u32, call: Call) -> Option<(u32, u32)> {
-        Some(if call.deed == ADD { (set | 1 << call.first, 0) } else { (set, set) })
+    fn outcomes(&self, &set: &u32, call: Call) -> Vec<(u32, u32)> {
+        vec![if call.deed == ADD { (set | 1 << call.first, 0) } else { (set, self.codes.of(elements(set))) }]
     }
 
     fn draw(&self, dice: &mut Dice, _set: &u32, _fresh: u32) -> Call {
@@ -28,15 +27,18 @@ impl Object for GrowingSet {
 
     fn lie(&self, dice: &mut Dice, call: Call) -> u32 {
         if call.deed == LOOK {
-            dice.below(2 << ELEMENTS)
+            self.codes.of(elements(dice.below(2 << ELEMENTS) & dice.below(2 << ELEMENTS)))
         } else {
             0
         }
     }
 
-    fn decide(&self, operations: &Operations) -> Decision {
-        let operations = lists::told(operations, elements);
-        proven::<Showing<growing_set::GrowingSet>>(&operations, decide(&operations))
+    fn tells(&self, deed: u8) -> [Told; 3] {
+        [Told::Value, Told::Number, if deed == LOOK { Told::List } else { Told::Value }]
+    }
+
+    fn lists(&self) -> Lists {
+        self.codes.lists()
     }
 }
 

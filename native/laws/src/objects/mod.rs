@@ -1,46 +1,56 @@
 //! The objects, each with its algorithm.
 
 mod appends;
+mod automaton;
 mod containers;
 mod counter;
+mod crowd;
 mod growing_set;
 mod lists;
 mod log;
 mod permits;
 mod register;
 mod tickets;
+mod unique_ids;
 
-use crate::direct::{bag, priority_queue, queue, stack};
-use crate::holds;
+use crate::laws::{direct, honest, searched, Law};
 use appends::Appends;
-use containers::{any, first, last, lowest, Container};
+use automaton::{Automaton, STATES};
+use containers::Container;
 use permits::Permits;
 use register::{Register, CELL, CHAINS};
 
-type Law = (&'static str, fn(&str, u64) -> bool);
+pub fn direct_laws() -> Vec<Law> {
+    let appends = |elements, puts| Appends { elements, puts, codes: Default::default() };
+    let laws = [
+        direct("appends", "appends", appends(10, 20)),
+        direct("appends-again", "texts", appends(5, 20)),
+        direct("appends-alone-again", "appends", appends(4, 0)),
+        direct("bag", "bag", Container::Bag),
+        direct("counter", "counter", counter::Counter),
+        direct("growing-set", "growing-set", growing_set::GrowingSet::default()),
+        direct("log", "log", log::Log { entries: 10 }),
+        direct("log-again", "log", log::Log { entries: 3 }),
+        direct("one-key-set", "permits", Permits { permits: 1, refuses: true }),
+        direct("permits", "permits", Permits { permits: 2, refuses: false }),
+        direct("permits-refused", "permits", Permits { permits: 2, refuses: true }),
+        direct("priority-queue", "priority-queue", Container::PriorityQueue),
+        direct("queue", "queue", Container::Queue),
+        direct("stack", "stack", Container::Stack),
+        direct("register", "register", Register { values: 10, deeds: CELL }),
+        direct("register-again", "register", Register { values: 4, deeds: CELL }),
+        vec![honest("register-again/crowd", "register", Register { values: 3, deeds: CHAINS }, crowd::crowd)],
+        direct("register-chains", "register", Register { values: 10, deeds: CHAINS }),
+        direct("register-chains-again", "register", Register { values: 4, deeds: CHAINS }),
+        direct("tickets", "tickets", tickets::Tickets),
+        direct("unique-ids", "unique-ids", unique_ids::UniqueIds),
+    ];
+    laws.into_iter().flatten().collect()
+}
 
-pub fn laws() -> Vec<Law> {
+pub fn search_laws() -> Vec<Law> {
     vec![
-        ("appends", |name, count| holds(name, &Appends { elements: 10, puts: 20 }, count)),
-        ("appends-again", |name, count| holds(name, &Appends { elements: 5, puts: 20 }, count)),
-        ("appends-alone-again", |name, count| holds(name, &Appends { elements: 4, puts: 0 }, count)),
-        ("bag", |name, count| holds(name, &Container { next: any, decide: bag::decide }, count)),
-        ("counter", |name, count| holds(name, &counter::Counter, count)),
-        ("growing-set", |name, count| holds(name, &growing_set::GrowingSet, count)),
-        ("log", |name, count| holds(name, &log::Log { entries: 10 }, count)),
-        ("log-again", |name, count| holds(name, &log::Log { entries: 3 }, count)),
-        ("one-key-set", |name, count| holds(name, &Permits { permits: 1, refuses: true }, count)),
-        ("permits", |name, count| holds(name, &Permits { permits: 2, refuses: false }, count)),
-        ("permits-refused", |name, count| holds(name, &Permits { permits: 2, refuses: true }, count)),
-        ("priority-queue", |name, count| {
-            holds(name, &Container { next: lowest, decide: priority_queue::decide }, count)
-        }),
-        ("queue", |name, count| holds(name, &Container { next: first, decide: queue::decide }, count)),
-        ("stack", |name, count| holds(name, &Container { next: last, decide: stack::decide }, count)),
-        ("register", |name, count| holds(name, &Register { values: 10, deeds: CELL }, count)),
-        ("register-again", |name, count| holds(name, &Register { values: 4, deeds: CELL }, count)),
-        ("register-chains-again", |name, count| holds(name, &Register { values: 4, deeds: CHAINS }, count)),
-        ("register-chains", |name, count| holds(name, &Register { values: 10, deeds: CHAINS }, count)),
-        ("tickets", |name, count| holds(name, &tickets::Tickets, count)),
+        searched("automata", STATES, Automaton::drawn),
+        searched("three-values", 3, |_| Register { values: 2, deeds: CHAINS }),
     ]
 }

@@ -1,10 +1,10 @@
 //! Permits that are taken and given back.
 
 use crate::dice::Dice;
-use crate::direct::permits::{decide, GIVE, LOOK, TAKE};
-use crate::direct::{permits, Decision, Operations};
-use crate::object::{proven, Call, Object};
+use crate::direct::permits::{GIVE, LOOK, TAKE};
+use crate::object::{Call, Object};
 
+#[derive(Clone)]
 pub struct Permits {
     pub permits: u32,
     /// Whether somebody who gets none is answered, and does not wait.
@@ -14,17 +14,13 @@ pub struct Permits {
 impl Object for Permits {
     type State = u32;
 
-    fn start(&self) -> u32 {
-        0
-    }
-
-    fn step(&self, &taken: &u32, call: Call) -> Option<(u32, u32)> {
-        match call.deed {
-            TAKE if taken < self.permits => Some((taken + 1, 1)),
-            GIVE if taken > 0 => Some((taken - 1, 1)),
-            LOOK => Some((taken, taken)),
-            _ => self.refuses.then_some((taken, 0)),
-        }
+    fn outcomes(&self, &taken: &u32, call: Call) -> Vec<(u32, u32)> {
+        vec![match call.deed {
+            TAKE if taken < self.permits => (taken + 1, 1),
+            GIVE if taken > 0 => (taken - 1, 1),
+            LOOK => (taken, taken),
+            _ => (taken, 0),
+        }]
     }
 
     fn draw(&self, dice: &mut Dice, _taken: &u32, _fresh: u32) -> Call {
@@ -40,8 +36,20 @@ impl Object for Permits {
         }
     }
 
-    fn decide(&self, operations: &Operations) -> Decision {
-        let operations = Operations { size: self.permits, ..operations.clone() };
-        proven::<permits::Taken>(&operations, decide(&operations))
+    fn waits(&self, answer: u32) -> bool {
+        !self.refuses && answer == 0
+    }
+
+    /// With several permits it is a guess who had them when somebody got none.
+    fn open_max(&self) -> u64 {
+        if self.refuses && self.permits > 1 {
+            15
+        } else {
+            0
+        }
+    }
+
+    fn size(&self) -> u32 {
+        self.permits
     }
 }
