@@ -1,214 +1,145 @@
 """Whether the laws notice when an algorithm that decides without a search is a little wrong.
 
-    python benchmarks/mutants.py [FILE ...] [--histories 100000]
+    python benchmarks/mutants.py [FILE ...] [--histories 100000] [--jobs N] [--verbose]
 
-Breaks `native/src/direct/` in one place at a time: a comparison is flipped, a bound is dropped, a one is forgotten. Each mutant is
-held against the laws of `native/laws` that come to that place. Prints those that no law noticed; some of them are right, too, and
-take longer or prove more than they need. All are built at once: each place asks whether it is the one that is wanted.
+Breaks `native/src/direct/` in one place at a time: a comparison is flipped, a tightening (`min`, `max`) is dropped, a sentinel is
+forgotten, or a named mistake is made. The laws of `native/laws` tell the fate of each mutant:
+
+    wrong       brute force or a replay contradicts it
+    crashes     it panics, or runs out of memory
+    hangs       it does not come to an end
+    undecided   no verdict was wrong, but it leaves open what the original decides
+    evidence    no verdict was wrong, but one is not that of the original: mostly another order or core
+    equivalent  nothing differs, and `equivalent_mutants.toml` says why nothing can
+    survives    nothing differs, and nobody knows why
+
+Exit status: 1 where a mutant survives, or where one that is listed as equivalent is noticed or does not exist.
 """
 
 from __future__ import annotations
 
 import argparse
 import os
-import re
+import resource
 import shutil
+import signal
 import subprocess
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
+import tomllib
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from mutations import KINDS, Mutant, Source
+
 NATIVE: Final = Path(__file__).parents[1] / "native"
-SECONDS: Final = 120
-"""A law that takes so long with a mutant has noticed it: it goes on for ever."""
-
-FLIPPED: Final = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "=="}
-COMPARISON: Final = re.compile(r" (<=|>=|==|!=|<|>) ")
-BOUND: Final = re.compile(r"\.(min|max)\((?=[^)|])")
-ONE: Final = re.compile(r"(?<= [+-] )1\b(?!\.)")
-BEFORE: Final = re.compile(r"(&& | = |=> |[,;|]|\b(if|while|return|else|match|in) )$")
-BEHIND: Final = re.compile(r"\s+(&&|\|\||=>)|[,;{]")
-
-SWITCH: Final = """
-pub fn on(mutant: usize) -> bool {
-    use std::sync::{atomic::{AtomicBool, Ordering::Relaxed}, LazyLock};
-    static WANTED: LazyLock<usize> = LazyLock::new(|| std::env::var("MUTANT").map_or(0, |wanted| wanted.parse().unwrap()));
-    static REACHED: [AtomicBool; 4096] = [const { AtomicBool::new(false) }; 4096];
-    if *WANTED == 0 && !REACHED[mutant].swap(true, Relaxed) {
-        println!("reached {mutant}");
-    }
-    *WANTED == mutant
-}
-pub fn one<Number: From<u8>>(mutant: usize) -> Number {
-    Number::from(u8::from(!on(mutant)))
-}
-"""
+DIRECT: Final = NATIVE / "src/direct"
+EQUIVALENT: Final = Path(__file__).with_name("equivalent_mutants.toml")
+FATES: Final = ("wrong", "crashes", "hangs", "undecided", "evidence", "equivalent", "survives")
 
 
-class Mutant(NamedTuple):
-    """What is changed, and where."""
+class Fate(NamedTuple):
+    """One of `FATES`, and how it came about."""
 
-    file: str
-    line: int
-    change: str
-
-
-class Source:
-    """A file, with a switch at each place that can be changed."""
-
-    def __init__(self, name: str, text: str, mutants: list[Mutant], broken: set[tuple[str, int]]) -> None:
-        self.name, self.text, self.mutants, self.broken = name, text, mutants, broken
-        for pattern, change in ((ONE, self.forget), (BOUND, self.drop)):
-            at = 0
-            while found := pattern.search(self.text, at):
-                at = found.end()
-                change(found)
-        while any(self.flip(found) for found in COMPARISON.finditer(self.text)):
-            pass
-
-    def number(self, at: int, change: str) -> int | None:
-        """The number of a new mutant; None where there can be none."""
-        line = self.text.count("\n", 0, at) + 1
-        code = self.text.split("\n")[line - 1].strip()
-        if code.startswith(("//", "const", "pub const")) or (self.name, line) in self.broken:
-            return None
-        self.mutants.append(Mutant(self.name, line, change))
-        return len(self.mutants)
-
-    def replace(self, start: int, end: int, text: str) -> None:
-        """Put something else there."""
-        self.text = self.text[:start] + text + self.text[end:]
-
-    def forget(self, found: re.Match[str]) -> None:
-        """A one that is added or subtracted."""
-        if number := self.number(found.start(), "forgets a 1"):
-            self.replace(*found.span(), f"crate::one({number})")
-
-    def drop(self, found: re.Match[str]) -> None:
-        """An upper or a lower bound."""
-        if number := self.number(found.start(), f"drops a {found[1]}"):
-            neutral, end = "Default::default()" if found[1] == "max" else "!0", behind(self.text, found.end(), "")
-            bound = self.text[found.end() : end]
-            self.replace(found.end(), end, f"if crate::on({number}) {{ {neutral} }} else {{ {bound} }}")
-
-    def flip(self, found: re.Match[str]) -> bool:
-        """A comparison, unless there is another one in it that has not had its turn."""
-        start, end = before(self.text, found.start()), behind(self.text, found.end(), BEHIND)
-        left, right, sign = self.text[start : found.start()], self.text[found.end() : end], found[1]
-        if COMPARISON.search(f"{left} {right}"):
-            return False
-        number = self.number(found.start(), f"{sign} becomes {FLIPPED[sign]}")
-        right_way, wrong_way = (f"{left}\t{each}\t{right}" for each in (sign, FLIPPED[sign]))
-        told = f"(if crate::on({number}) {{ {wrong_way} }} else {{ {right_way} }})" if number else right_way
-        self.replace(start, end, told)
-        return True
-
-
-def before(text: str, at: int) -> int:
-    """Where the operand begins that ends here."""
-    depth = 0
-    while at > 0 and not (depth == 0 and (text[at - 1] in "([{" or BEFORE.search(text[max(0, at - 8) : at]))):
-        depth += (text[at - 1] in ")]}") - (text[at - 1] in "([{")
-        at -= 1
-    return at + len(text[at:]) - len(text[at:].lstrip())
-
-
-def behind(text: str, at: int, ends: str | re.Pattern[str]) -> int:
-    """Where the operand ends that begins here."""
-    depth = 0
-    while not (depth == 0 and (text[at] in ")]}" or (ends and re.compile(ends).match(text, at)))):
-        depth += (text[at] in "([{") - (text[at] in ")]}")
-        at += 1
-    return at
+    word: str
+    how: str = ""
 
 
 class Laws:
-    """The program that holds the algorithms against brute force, with all mutants in it."""
+    """The program of `native/laws`, built in a folder with all mutants of these files in it."""
 
     def __init__(self, folder: Path, files: Sequence[str]) -> None:
-        self.folder, self.mutants = folder, list[Mutant]()
+        self.folder, self.program, self.mutants = folder, folder / "target/release/upheld-laws", list[Mutant]()
         shutil.copytree(NATIVE, folder, ignore=shutil.ignore_patterns("target", "*.so"), dirs_exist_ok=True)
-        main = folder / "laws/src/main.rs"
-        main.write_text(main.read_text() + SWITCH)
-        self.names = re.findall(r'\("([a-z-]+)", \|name', (folder / "laws/src/objects/mod.rs").read_text())
-        broken = set[tuple[str, int]]()
-        for around in range(20):  # what is unclear about a line may be due to one nearby
-            found = self.build(files, broken)
-            broken |= {(name, line + far) for name, line in found for far in range(-around, around + 1)}
-            if not found:
-                break
+        for file in files:
+            (folder / "src/direct" / file).write_text(Source(file, (DIRECT / file).read_text(), self.mutants).switched)
+        command = ["cargo", "build", "--quiet", "--release", "--features=mutants", f"--target-dir={folder}/target"]
+        environment = {**os.environ, "RUSTFLAGS": "-Awarnings -Cpanic=abort", "CARGO_PROFILE_RELEASE_OPT_LEVEL": "2"}
+        if subprocess.run(command, cwd=folder / "laws", env=environment, check=False).returncode:
+            raise SystemExit("The mutants cannot be built.")
 
-    def build(self, files: Sequence[str], broken: set[tuple[str, int]]) -> set[tuple[str, int]]:
-        """Build it with mutants everywhere but in these lines; tells in which others there can be none."""
-        self.mutants.clear()
-        for path in sorted((NATIVE / "src/direct").rglob("*.rs")):
-            name = str(path.relative_to(NATIVE / "src/direct"))
-            if not files or name in files:
-                source = Source(name, path.read_text(), self.mutants, broken)
-                (self.folder / "src/direct" / name).write_text(source.text)
-        command = ["cargo", "build", "--release", "--message-format=short", "--manifest-path", "laws/Cargo.toml"]
-        environment = {**os.environ, "CARGO_TARGET_DIR": str(self.folder / "target"), "RUSTFLAGS": "-Awarnings"}
-        built = subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, check=False)
-        errors = re.findall(r"src/direct/(\S+?):(\d+):\d+: error", built.stderr)
-        if built.returncode and not errors:
-            raise SystemExit(built.stderr)
-        return {(name, int(line)) for name, line in errors}
+    def survey(self, histories: int) -> None:
+        """Note for each mutant the histories in which it computes something else."""
+        subprocess.run([self.program, "survey", self.folder, str(len(self.mutants)), str(histories)], check=True)
 
-    def run(self, law: str, histories: int, mutant: int = 0) -> str | None:
-        """What a law prints; None where it does not hold."""
-        command = [self.folder / "target/release/upheld-laws", str(histories), law]
-        environment = {**os.environ, "MUTANT": str(mutant)}
-        try:
-            done = subprocess.run(
-                command, env=environment, capture_output=True, text=True, check=False, timeout=SECONDS
-            )
-        except subprocess.TimeoutExpired:
-            return None
-        return None if done.returncode else done.stdout
-
-    def reach(self) -> Mapping[int, list[str]]:
-        """The laws that come to each mutant."""
-        found: dict[int, list[str]] = {number: [] for number in range(1, len(self.mutants) + 1)}
-        for law in self.names:
-            for number in re.findall(r"reached (\d+)", self.run(law, 20_000) or ""):
-                found[int(number)].append(law)
-        return found
-
-    def survivors(self, histories: int) -> Iterator[str]:
-        """The mutants that no law notices."""
-        reach = self.reach()
-
-        def lives(number: int) -> bool:
-            return all(
-                self.run(law, count, number) is not None
-                for count in (histories // 50, histories)
-                for law in reach[number]
-            )
-
-        with ThreadPoolExecutor(os.cpu_count()) as pool:
-            for (number, laws), survives in zip(reach.items(), pool.map(lives, reach), strict=True):
-                if survives:
-                    file, line, change = self.mutants[number - 1]
-                    yield f"{file}:{line} {change}" + ("" if laws else ", where no law comes")
+    def fate(self, number: int) -> Fate:
+        """What these histories do to a mutant."""
+        command = [self.program, "try", self.folder, str(number)]
+        done = subprocess.run(command, env={"RUST_BACKTRACE": "0"}, capture_output=True, text=True, check=False)
+        if done.returncode == -signal.SIGVTALRM:
+            return Fate("hangs")
+        if done.returncode == -signal.SIGABRT and "panicked at src/mutants" not in done.stderr:
+            return Fate("crashes", " ".join(done.stderr.split("note:")[0].split()))
+        word, _, how = done.stdout.strip().partition(" ")
+        if word not in FATES:
+            raise SystemExit(f"The laws themselves fail (status {done.returncode}): {done.stdout}{done.stderr}")
+        return Fate(word, how)
 
 
-def main() -> None:
-    """Build, run, and print what survives."""
+def equivalent() -> set[tuple[str, str]]:
+    """The files and names of the mutants that are listed."""
+    files = tomllib.loads(EQUIVALENT.read_text())
+    return {(file, name) for file, reasons in files.items() for name, reason in reasons.items() if reason}
+
+
+def complaints(fates: Mapping[Mutant, Fate], listed: Collection[tuple[str, str]]) -> Iterator[str]:
+    """Where the fates are not those that the list promises."""
+    for mutant, fate in fates.items():
+        if fate.word == "survives":
+            yield told(mutant, fate)
+        elif fate.word != "equivalent" and (mutant.file, mutant.name) in listed:
+            yield f"{told(mutant, fate)}, and is listed as equivalent"
+    for file, name in sorted(set(listed) - {(mutant.file, mutant.name) for mutant in fates}):
+        yield f"{file} {name}: is listed as equivalent, and does not exist"
+
+
+def told(mutant: Mutant, fate: Fate) -> str:
+    """A line."""
+    return f"{mutant.file}:{mutant.line} {mutant.name}: {fate.word} {fate.how}".strip()
+
+
+def table(fates: Mapping[Mutant, Fate]) -> Iterator[str]:
+    """How many have each fate, by file and kind."""
+    rows = defaultdict[tuple[str, str], Counter[str]](Counter)
+    for mutant, fate in fates.items():
+        for row in ((mutant.file, mutant.kind), ("all", mutant.kind), ("all", "all")):
+            rows[row].update(("mutants", fate.word))
+    heads, kinds = ("mutants", *FATES), (*KINDS, "all")
+    yield f"{'file':27}{'kind':10}" + "".join(f"{head:>11}" for head in heads)
+    for file, kind in sorted(rows, key=lambda row: (row[0] == "all", row[0], kinds.index(row[1]))):
+        yield f"{file:27}{kind:10}" + "".join(f"{rows[file, kind][head]:11}" for head in heads)
+
+
+def main() -> int:
+    """Build, run, and print what became of the mutants."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", metavar="FILE", help="such as queue.rs; all by default")
-    parser.add_argument("--histories", type=int, default=100_000, help="that each law draws")
+    parser.add_argument("--histories", type=int, default=100_000, help="small ones of each object")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="so many mutants are tried at once")
+    parser.add_argument("--verbose", action="store_true", help="a line for each mutant")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder:
-        laws = Laws(Path(folder), options.files)
-        print(f"{len(laws.mutants)} mutants", flush=True)
-        count = 0
-        for survivor in laws.survivors(options.histories):
-            count += 1
-            print(survivor, flush=True)
-        print(f"{len(laws.mutants) - count} were noticed, {count} were not")
+    files = sorted(path.relative_to(DIRECT).as_posix() for path in DIRECT.rglob("*.rs"))
+    if unknown := set(options.files) - set(files):
+        parser.error(f"native/src/direct has no {min(unknown)}")
+    if min(options.histories, options.jobs) < 1:
+        parser.error("--histories and --jobs must be at least 1")
+    listed = {(file, name) for file, name in equivalent() if not options.files or file in options.files}
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    fates = {}
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(options.jobs) as pool:
+        laws = Laws(Path(folder), sorted(set(options.files)) or files)
+        laws.survey(options.histories)
+        for mutant, fate in zip(laws.mutants, pool.map(laws.fate, range(len(laws.mutants))), strict=True):
+            is_equivalent = fate.word == "survives" and (mutant.file, mutant.name) in listed
+            fates[mutant] = Fate("equivalent") if is_equivalent else fate
+            if options.verbose or mutant.kind == "named":
+                print(told(mutant, fates[mutant]), flush=True)
+    wrong = list(complaints(fates, listed))
+    print(*table(fates), *wrong, sep="\n")
+    return 1 if wrong else 0
 
 
 if __name__ == "__main__":
-    main()
+    raise SystemExit(main())
