@@ -52,6 +52,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.stash[STDERR] = os.dup(2)  # while nothing is captured
+    gc.set_threshold(20_000)  # at the default of Python 3.11 the collector takes a tenth of the time
 
 
 def pytest_collection_finish() -> None:

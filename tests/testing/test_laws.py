@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any, ClassVar
 
 import pytest
-from hypothesis import settings
+from hypothesis import Phase, settings
 from hypothesis import strategies as st
 
 from upheld.checkers.linearizability import Linearizable, Witness
@@ -32,7 +32,8 @@ KEYS = st.sampled_from("xy")
 # --- models
 
 
-settings.register_profile("few", settings.get_profile("normal"), max_examples=30)
+# what a law complains of is looked at, not how small its example is
+settings.register_profile("few", settings.get_profile("normal"), max_examples=30, phases=[Phase.generate])
 
 
 @pytest.fixture(autouse=True)

@@ -325,27 +325,25 @@ def loses_acknowledged(told: Trace) -> bool:
     return False
 
 
-@pytest.mark.parametrize(
-    ("checker", "definition"),
-    [
-        (PromisesKept, breaks_promise),
-        (OneValuePerBallot, has_two_values),
-        (ChosenByQuorum, decides_without_quorum),
-        (ChosenStays, overrules),
-        (DecreesDurable, loses_acknowledged),
-    ],
-)
-def test_the_checker_refutes_exactly_what_the_definition_calls_broken(
-    checker: type[SafetyProperty], definition: Callable[[Trace], bool]
-) -> None:
+DEFINITIONS: dict[type[SafetyProperty], Callable[[Trace], bool]] = {
+    PromisesKept: breaks_promise,
+    OneValuePerBallot: has_two_values,
+    ChosenByQuorum: decides_without_quorum,
+    ChosenStays: overrules,
+    DecreesDurable: loses_acknowledged,
+}
+
+
+def test_each_checker_refutes_exactly_what_its_definition_calls_broken() -> None:
     seen = set()
 
     @settings(max_examples=250, deadline=None, derandomize=True)
     @given(told=traces())
     def agree(told: Trace) -> None:
-        broken = definition(told)
-        assert isinstance(checker().check(told), Refuted) == broken
-        seen.add(broken)
+        for checker, definition in DEFINITIONS.items():  # to draw a trace costs more than all of them
+            broken = definition(told)
+            assert isinstance(checker().check(told), Refuted) == broken, checker.name
+            seen.add((checker, broken))
 
     agree()
-    assert seen == {True, False}
+    assert seen == set(product(DEFINITIONS, (True, False)))
