@@ -43,4 +43,4 @@ def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..
 def name_of(command: str) -> str:
     """What the fields of its JSON begin with."""
     name, *rest = command.split()
-    return f"list {rest[0]}" if name == "list" else name
+    return f"{name} {rest[0]}" if name in {"list", "spec"} else name
