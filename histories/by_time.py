@@ -11,7 +11,7 @@ from .columns import CODES, NO_TIME, Columns
 from .event import Kind
 from .event_batches import batch_of
 from .pages import Page, PageBuffer
-from .real_time import Moments, goes_on, is_end, places_by_time, sessions, widened
+from .real_time import EventTimes, goes_on, is_end, places_by_time, sessions, widened
 from .sorting import Batch, Sorter, joined, size_of, take
 from .turns import Rows
 
@@ -100,7 +100,7 @@ class ByTime:
         """The rows between these, in real-time order."""
         in_lines = np.argsort(rows["row"])
         told = take(rows, in_lines)
-        events = Moments(
+        events = EventTimes(
             index=told["row"],
             time=told["time"],
             kind=told["code"],

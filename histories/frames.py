@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from .codecs.codec import Draft
 from .codecs.headings import Headings
-from .codecs.parts import ColumnTable, Rows
+from .codecs.parts import ColumnTable, RowBatch
 from .codecs.record_parts import Records
 from .codecs.rows import add_table
 from .errors import UsageError
@@ -52,7 +52,7 @@ def add_frame(frame: Any, draft: Draft) -> None:
     sizes = {len(cells) for cells in told.values()}
     if len(sizes) > 1:
         raise UsageError(f"columns of {' and '.join(map(str, sorted(sizes)))} rows are no table")
-    part = Rows(columns=told, lines=range(1, max(sizes, default=0) + 1))
+    part = RowBatch(columns=told, lines=range(1, max(sizes, default=0) + 1))
     add_table(ColumnTable(headings, lambda: iter([part]), is_text=False, dates=draft.dates), draft)
 
 

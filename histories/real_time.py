@@ -16,7 +16,7 @@ from .turns import Rows, Where
 _INVOKE, _OK, _FAIL = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.FAIL))
 
 
-class Moments(msgspec.Struct, frozen=True, kw_only=True):
+class EventTimes(msgspec.Struct, frozen=True, kw_only=True):
     """What tells the order of events: their number, time and kind, whether it is one of a client, and the number of its session."""
 
     index: Rows
@@ -26,9 +26,9 @@ class Moments(msgspec.Struct, frozen=True, kw_only=True):
     session: Rows
 
 
-def moments(columns: Columns) -> Moments:
+def moments(columns: Columns) -> EventTimes:
     """Those of these events."""
-    return Moments(
+    return EventTimes(
         index=columns.index,
         time=columns.time,
         kind=columns.kind,
@@ -52,7 +52,7 @@ def real_time_places(columns: Columns, *, clock_error_ns: int, where: Where) -> 
     return places_by_time(moments(columns), clock_error_ns)
 
 
-def places_by_time(events: Moments, clock_error_ns: int) -> Rows:
+def places_by_time(events: EventTimes, clock_error_ns: int) -> Rows:
     """The same for events of which those of clients have times."""
     is_later = events.kind != _INVOKE
     return _in_turn(events, ranks(events.index, is_later, widened(events.time, is_later, clock_error_ns)))
@@ -86,7 +86,7 @@ def ranks(*keys: npt.NDArray[Any]) -> Rows:
     return places
 
 
-def _in_turn(events: Moments, places: Rows) -> Rows:
+def _in_turn(events: EventTimes, places: Rows) -> Rows:
     """The same order, but that a session goes on where nothing else is between.
 
     In order of places, beginnings and ends take turns. Among the beginnings and the ends that follow them nothing has ended
@@ -120,7 +120,7 @@ def is_end(kind: npt.NDArray[np.int8]) -> npt.NDArray[np.bool_]:
     return np.isin(kind, (_OK, _FAIL))
 
 
-def goes_on(events: Moments) -> tuple[Rows, Rows]:
+def goes_on(events: EventTimes) -> tuple[Rows, Rows]:
     """The rows in which a session was answered, and those in which it went on with its next operation."""
     rows = np.flatnonzero(events.is_client)
     in_turn = rows[np.lexsort((events.time[rows], events.session[rows]))]

@@ -34,7 +34,7 @@ _KNOWN_MAX: Final = 1 << 16
 _MICROSECOND: Final = timedelta(microseconds=1)
 
 
-class Clock:
+class TableClock:
     """How the times of a table are to be understood.
 
     Args:

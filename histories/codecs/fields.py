@@ -11,13 +11,13 @@ from ..encodings import CODE_PAGE, NAME_IT
 from ..errors import MalformedHistory
 from ..event import MISSING, NOTHING, Kind, Process
 from ..values import Map, Value, freeze, to_json
-from .clocks import Clock
+from .clocks import TableClock
 from .codec import Draft
 
 FIELDS: Final = frozenset({"index", "process", "type", "f", "key", "value", "time", "session", "node", "error"})
 """The names of an event's fields in files."""
 
-_DATES: Final = Clock(["2026-03-01T10:00:00Z"], None)
+_DATES: Final = TableClock(["2026-03-01T10:00:00Z"], None)
 _MARK: Final = "\ufeff"
 """A byte-order mark: files that were joined have one in the middle."""
 

@@ -11,9 +11,9 @@ from ..event import MISSING, Kind
 from ..values import Value
 from .cells import is_empty
 from .codec import Draft
-from .operations import Operations
+from .operations import OperationSink
 from .outcomes import is_unanswered, outcome_named
-from .parts import Cells, ColumnTable, Rows
+from .parts import Cells, ColumnTable, RowBatch
 from .row_reader import RowReader, reads, wrong
 
 _ONE_CLOCK: Final = "Both times have to be of one clock, and in one unit"
@@ -31,7 +31,7 @@ def add_operations(table: ColumnTable, draft: Draft) -> None:
         """What could mean that there was no answer, and was written by somebody, so that it may be one."""
         return _unanswered_values(table, Draft(draft.limits, lenient=True))
 
-    operations = Operations(draft)
+    operations = OperationSink(draft)
     lost: list[dict[str, Any]] = []
     earliest: int | None = None
     size = 0
@@ -69,7 +69,7 @@ class _Part:
         lost: of those that are broken the ones that may have taken effect, whatever their row says.
     """
 
-    def __init__(self, rows: Rows, table: ColumnTable, draft: Draft, before: int) -> None:
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft, before: int) -> None:
         self._rows, self._draft, self._before = rows, draft, before
         self._reader = RowReader(rows, table, draft)
         self._columns = self._reader.columns

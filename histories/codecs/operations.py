@@ -20,7 +20,7 @@ _BEGIN, _END, _LOST = range(3)
 """What an event is: a begin, an end, or what is taken for one where an operation has none."""
 
 
-class Operations:
+class OperationSink:
     """Takes operations, however many there are, and adds their events in the order of their times.
 
     What ends at the very time at which something else begins overlaps it: then the history is ordered by time. Where a client

@@ -18,7 +18,7 @@ Cells: TypeAlias = list[Any]
 _NULLS: Final = frozenset({"NULL", "null", "None", "nil", "NA", "NaN", "NaT", "\\N"})
 
 
-class Rows(msgspec.Struct, kw_only=True):
+class RowBatch(msgspec.Struct, kw_only=True):
     """Some rows that follow one another.
 
     Attributes:
@@ -39,12 +39,12 @@ class ColumnTable:
     """
 
     def __init__(
-        self, headings: Headings, parts: Callable[[], Iterator[Rows]], *, is_text: bool, dates: First | None
+        self, headings: Headings, parts: Callable[[], Iterator[RowBatch]], *, is_text: bool, dates: First | None
     ) -> None:
         self.headings, self.is_text = headings, is_text
         self._parts, self._dates = parts, dates
 
-    def parts(self) -> Iterator[Rows]:
+    def parts(self) -> Iterator[RowBatch]:
         """All rows, in their order."""
         for rows in self._parts():
             for meaning in TIMES & rows.columns.keys():

@@ -8,7 +8,7 @@ from typing import Any
 from ..event import MISSING
 from .codec import Draft
 from .headings import Headings
-from .parts import Cells, ColumnTable, Rows
+from .parts import Cells, ColumnTable, RowBatch
 from .row_parts import KEPT, PART_ROWS
 from .rows import add_table
 
@@ -55,9 +55,9 @@ class Records:
         """Add all rows to the draft."""
         headings = self.headings
 
-        def parts() -> Iterator[Rows]:
+        def parts() -> Iterator[RowBatch]:
             for rows, lines in self._shelf:
-                yield Rows(columns=self.columns(headings, rows), lines=lines)
+                yield RowBatch(columns=self.columns(headings, rows), lines=lines)
 
         self._shelf.put((self.rows, self.lines))
         add_table(ColumnTable(headings, parts, is_text=self._is_text, dates=self._draft.dates), self._draft)

@@ -9,10 +9,10 @@ from ..errors import MalformedHistory
 from ..event import MISSING, Missing
 from ..values import freeze
 from .cells import is_empty, value_of
-from .clocks import Clock
+from .clocks import TableClock
 from .codec import Draft
 from .headings import TIMES
-from .parts import Cells, ColumnTable, Rows
+from .parts import Cells, ColumnTable, RowBatch
 
 _MEETING: Final = frozenset({str, int, type(None), Missing})
 """Types whose values are equal only where they are the same."""
@@ -22,7 +22,7 @@ def _is_nothing(cell: Any) -> bool:
     return cell is None or cell is MISSING
 
 
-class Columns:
+class RowColumns:
     """What the columns say, each of which is looked at once.
 
     Attributes:
@@ -30,7 +30,7 @@ class Columns:
         broken: the rows with a cell that is not what it should be.
     """
 
-    def __init__(self, rows: Rows, table: ColumnTable, draft: Draft) -> None:
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
         self._rows, self._table, self._draft = rows, table, draft
         self.size = len(rows.lines)
         self.broken: set[int] = set()
@@ -97,7 +97,7 @@ class Columns:
             found = {"start": column, "end": other} if known == "start" else {"start": other, "end": column}
         return [found.get(meaning) or [None] * self.size for meaning in meanings]
 
-    def _durations(self, clock: Clock) -> list[int | None] | None:
+    def _durations(self, clock: TableClock) -> list[int | None] | None:
         """How long each operation took, in the unit that the column names, or else in that of the times."""
         headings = self._table.headings
         if self.cells("duration") is None:
@@ -106,7 +106,7 @@ class Columns:
         if unit is None:
             name = headings.names[headings.places["duration"]].strip()
             raise MalformedHistory("in no known unit", field=name, hint=f"Call the column {name}_ms, or _s, _us or _ns")
-        return self.read("duration", Clock([0], unit), None)
+        return self.read("duration", TableClock([0], unit), None)
 
     def refuse(self, row: int, problem: MalformedHistory, meaning: str) -> None:
         """Say what is wrong with a cell of this row, which is broken."""

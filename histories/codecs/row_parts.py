@@ -8,7 +8,7 @@ from typing import Final
 from .cells import cell_of
 from .codec import Draft
 from .headings import Headings
-from .parts import ColumnTable, Rows
+from .parts import ColumnTable, RowBatch
 from .rows import add_table
 
 PART_ROWS: Final = 10_000
@@ -39,7 +39,7 @@ class TextRows:
                 del column[:-KEPT]
 
     def _take(self, columns: dict[str, list[str]], lines: Sequence[int]) -> None:
-        rows = Rows(columns=columns, lines=lines)
+        rows = RowBatch(columns=columns, lines=lines)
         if self._may_wait:
             self._shelf.put(rows)
         else:
@@ -58,5 +58,5 @@ class TextRows:
             self._add(lambda: iter(self._shelf))
         self._draft.notes[:] = dict.fromkeys(self._draft.notes)  # each part has the same ones
 
-    def _add(self, parts: Callable[[], Iterator[Rows]]) -> None:
+    def _add(self, parts: Callable[[], Iterator[RowBatch]]) -> None:
         add_table(ColumnTable(self._headings, parts, is_text=True, dates=self._draft.dates), self._draft)

@@ -9,8 +9,8 @@ from ..event import MISSING, Missing, Process
 from ..values import Value
 from .cells import process_of, word_of
 from .codec import Draft
-from .parts import Cells, ColumnTable, Rows
-from .row_columns import Columns
+from .parts import Cells, ColumnTable, RowBatch
+from .row_columns import RowColumns
 
 READING: Final = frozenset({"read", "get", "r", "load", "fetch", "lookup", "query", "retrieve"})
 """Actions that found nothing where their result is empty."""
@@ -26,8 +26,8 @@ class RowReader:
         columns: what their columns say.
     """
 
-    def __init__(self, rows: Rows, table: ColumnTable, draft: Draft) -> None:
-        self.rows, self.columns = rows, Columns(rows, table, draft)
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
+        self.rows, self.columns = rows, RowColumns(rows, table, draft)
         self._is_text = table.is_text
 
     def action(self) -> Cells:

@@ -10,7 +10,7 @@ from ..values import to_json
 from .codec import Draft
 from .operation_rows import add_operations
 from .outcomes import kind_named
-from .parts import ColumnTable, Rows
+from .parts import ColumnTable, RowBatch
 from .row_reader import RowReader, reads, unless_missing, wrong
 
 _NAMED_MAX: Final = 10
@@ -34,7 +34,7 @@ def add_table(table: ColumnTable, draft: Draft) -> None:
         draft.notes.append(f"not looked at: {', '.join(unused[:_NAMED_MAX])}{more}")
 
 
-def _add_events(rows: Rows, table: ColumnTable, draft: Draft) -> None:
+def _add_events(rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
     """Add the event of each row, in their order."""
     reader = RowReader(rows, table, draft)
     columns = reader.columns

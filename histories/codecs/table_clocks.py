@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, TypeAlias
 
 from .cells import is_empty
-from .clocks import Clock
+from .clocks import TableClock
 from .dates import First
 from .headings import Headings
 
@@ -40,12 +40,12 @@ class TableClocks:
         for part in parts():
             for meaning, sample in samples.items():
                 sample.take(part[meaning])
-        clocks: dict[str | None, Clock] = {}
+        clocks: dict[str | None, TableClock] = {}
         self.notes: list[str] = []
         for unit in dict.fromkeys(units.values()):
             alike = [meaning for meaning in told if units[meaning] == unit]
             cells = [cell for meaning in alike for cell in samples[meaning].cells]
-            clocks[unit] = Clock(cells, unit, dates, _all(parts, alike))
+            clocks[unit] = TableClock(cells, unit, dates, _all(parts, alike))
             self.notes += [clocks[unit].note] if cells else []
         self.by_meaning = {meaning: clocks[unit] for meaning, unit in units.items()}
         is_exact = told == ["time"] and usual == "ns"  # as in other files of events
