@@ -11,7 +11,7 @@ from ..model import ActsAs, Call
 from .cell import present
 
 
-class Lock(NamedTuple):
+class LockState(NamedTuple):
     """Who holds a lock, how many times over, and the highest fence that was given out with it."""
 
     holder: Value = None
@@ -42,40 +42,40 @@ class Mutex:
         """The same lock, held by `value` at first unless it was told who holds it."""
         return type(self)(value) if isinstance(self._initial, Missing) else self
 
-    def initial(self) -> Lock:
+    def initial(self) -> LockState:
         """Who holds it before anything happened."""
         holder = present(self._initial)
-        return Lock() if holder is None else Lock(holder, 1)
+        return LockState() if holder is None else LockState(holder, 1)
 
-    def step(self, state: Lock, call: Call) -> Iterator[tuple[Lock, Value]]:
+    def step(self, state: LockState, call: Call) -> Iterator[tuple[LockState, Value]]:
         """The lock afterwards, and whether it was taken or given back."""
         if call.action == "acquire" and self._may_take(state, call):
-            yield Lock(self._who(call), state.times + 1, state.fence), True
+            yield LockState(self._who(call), state.times + 1, state.fence), True
         elif call.action == "release" and self._may_give_back(state, call):
-            yield Lock(state.holder if state.times > 1 else None, state.times - 1, state.fence), True
+            yield LockState(state.holder if state.times > 1 else None, state.times - 1, state.fence), True
         else:
             yield state, False
 
     def _who(self, call: Call) -> Value:  # noqa: ARG002  # other locks tell clients apart
         return None
 
-    def _may_take(self, state: Lock, call: Call) -> bool:  # noqa: ARG002
+    def _may_take(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
         return not state.times
 
-    def _may_give_back(self, state: Lock, call: Call) -> bool:  # noqa: ARG002
+    def _may_give_back(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
         return state.times > 0
 
     def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # it holds for both actions
         """Whoever is refused changes nothing."""
         return result is False
 
-    def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Lock]:
+    def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[LockState]:
         """It is held by whoever gives it back first."""
         first = next((call for call, _ in told if call.action == "release"), None)
         if first is not None:
-            yield Lock(self._who(first), 1)
+            yield LockState(self._who(first), 1)
 
-    def explain(self, state: Lock, call: Call) -> str:  # noqa: ARG002  # there is one lock to a key
+    def explain(self, state: LockState, call: Call) -> str:  # noqa: ARG002  # there is one lock to a key
         """Who holds it, in words."""
         if not state.times:
             return "nobody holds the lock"
@@ -91,7 +91,7 @@ class OwnedMutex(Mutex):
     def _who(self, call: Call) -> Value:
         return call.process if call.argument is None else call.argument
 
-    def _may_give_back(self, state: Lock, call: Call) -> bool:
+    def _may_give_back(self, state: LockState, call: Call) -> bool:
         return state.times > 0 and same(state.holder, self._who(call))
 
 
@@ -100,7 +100,7 @@ class ReentrantMutex(OwnedMutex):
 
     name: ClassVar = "reentrant-mutex"
 
-    def _may_take(self, state: Lock, call: Call) -> bool:
+    def _may_take(self, state: LockState, call: Call) -> bool:
         return not state.times or self._may_give_back(state, call)
 
 
@@ -109,7 +109,7 @@ class FencedMutex(ReentrantMutex):
 
     name: ClassVar = "fenced-mutex"
 
-    def step(self, state: Lock, call: Call) -> Iterator[tuple[Lock, Value]]:
+    def step(self, state: LockState, call: Call) -> Iterator[tuple[LockState, Value]]:
         """The lock afterwards, with the lowest fence that may be given out; others may be, too."""
         for after, answer in super().step(state, call):
             if call.action == "release" or answer is False:
@@ -118,7 +118,7 @@ class FencedMutex(ReentrantMutex):
                 fence = state.fence + (not state.times)
                 yield after._replace(fence=fence), fence
 
-    def accepts(self, state: Lock, call: Call, result: Value | Missing) -> Iterator[Lock]:
+    def accepts(self, state: LockState, call: Call, result: Value | Missing) -> Iterator[LockState]:
         """The lock afterwards, if it may have answered so; true says that there was a fence, and not which."""
         for after, answer in self.step(state, call):
             if isinstance(result, Missing) or same(answer, result) or (result is True and answer is not False):
