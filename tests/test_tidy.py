@@ -7,7 +7,7 @@ from pathlib import Path
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 DETERMINISTIC = sorted(path for folder in ("impl", "harness") for path in (CHECKOUT / folder).rglob("*.py"))
-ACCUSED = sorted((CHECKOUT / "impl").rglob("*.py"))
+SYSTEMS = sorted((CHECKOUT / "impl").rglob("*.py"))
 OUTSIDE = {"time", "random", "socket", "threading", "asyncio", "os", "subprocess", "multiprocessing", "uuid", "secrets"}
 
 
@@ -42,4 +42,4 @@ def test_what_runs_in_the_world_never_iterates_over_a_set_which_has_no_order() -
 
 
 def test_a_system_under_test_has_no_clock_dice_socket_or_thread() -> None:
-    assert {path: names for path in ACCUSED if (names := reaches_outside(path))} == {}
+    assert {path: names for path in SYSTEMS if (names := reaches_outside(path))} == {}

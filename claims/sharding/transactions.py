@@ -77,14 +77,14 @@ def retry_ns(evidence: Evidence) -> int:
     return setting(evidence, "retry_ns")
 
 
-def inquiry_ns(evidence: Evidence) -> int:
+def round_trip_ns(evidence: Evidence) -> int:
     """A period, a question and its answer."""
     return retry_ns(evidence) + 2 * DELAY_MAX_NS
 
 
 def decision_ns(evidence: Evidence) -> int:
     """The patience of a coordinator, and what it takes to ask it then."""
-    return setting(evidence, "vote_ns") + retry_ns(evidence) + inquiry_ns(evidence)
+    return setting(evidence, "vote_ns") + retry_ns(evidence) + round_trip_ns(evidence)
 
 
 trials: Final = partial(Trials, system="transactions", workload="transactions", faults="storm")
@@ -156,6 +156,6 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Because a coordinator has crashed, shards that have voted for a transaction wait, and keep its keys locked.",
         source=f"{BOOK} and 7.4; the guide does not say it",
-        by=trials(DecidesWithoutCoordinator(bound=inquiry_ns), faults="crash", blames=frozenset({"crash"})),
+        by=trials(DecidesWithoutCoordinator(bound=round_trip_ns), faults="crash", blames=frozenset({"crash"})),
     ),
 )

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 from .protocol import action, invariant, replace
-from .raft_members_state import Entry, Message, Node, Reign, State, hearing, stored_by, term_at
+from .raft_members_state import Entry, Message, Node, Reign, State, stored_by, term_at, with_match
 from .specification import Specification
 
 
@@ -107,7 +107,7 @@ class RaftMembers:
             if message.kind == "vote" and node.role == "candidate":
                 node = replace(node, votes=node.votes | {message.sender})
             if message.kind == "appended" and node.role == "leader":
-                node = hearing(node, message.sender, message.index)
+                node = with_match(node, message.sender, message.index)
         return state.having(node)
 
     @action("nodes")

@@ -117,7 +117,7 @@ def stored_by(node: Node, member: int) -> int:
     return next((count for name, count in node.stored if name == member), 0)
 
 
-def hearing(node: Node, member: int, count: int) -> Node:
+def with_match(node: Node, member: int, count: int) -> Node:
     """A leader that has heard how many entries a member has; older news changes nothing."""
     others = tuple(each for each in node.stored if each[0] != member)
     return replace(node, stored=tuple(sorted((*others, (member, max(count, stored_by(node, member)))))))
