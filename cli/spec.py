@@ -16,7 +16,7 @@ from .status import Status, gravest, status_of
 if TYPE_CHECKING:
     from rich.console import RenderableType
 
-    from ..checkers.exploration.check import Answer
+    from ..checkers.exploration.check import SpecAnswer
 
 spec: Final = typer.Typer(
     name="spec",
@@ -101,12 +101,12 @@ def explore(
 
     All states within the bounds are visited. Upheld says that none of them is wrong.
     """
-    from ..checkers.exploration.check import Question, check
+    from ..checkers.exploration.check import SpecQuestion, check
     from ..specs.protocols import rules_of
 
     found = specification_of(protocol)
     told = {**found.bounds, **bounds_of(bounds or [])}
-    question = Question(
+    question = SpecQuestion(
         refinement=refinement,
         liveness=liveness,
         lean=lean,
@@ -167,7 +167,7 @@ def trace(
     return status_of(word(answer))
 
 
-def _shown(subject: str, answer: Answer) -> RenderableType:
+def _shown(subject: str, answer: SpecAnswer) -> RenderableType:
     from ..checkers.verdict import describe
     from ..reports.story import told
 
@@ -175,7 +175,7 @@ def _shown(subject: str, answer: Answer) -> RenderableType:
     return told(subject + about, describe(answer.verdict))
 
 
-def _write(path: Path | None, answers: list[Answer]) -> None:
+def _write(path: Path | None, answers: list[SpecAnswer]) -> None:
     """Write the first counter-example, if somebody wants it and there is one."""
     import json
 
@@ -186,7 +186,7 @@ def _write(path: Path | None, answers: list[Answer]) -> None:
         write_pieces([json.dumps(run, ensure_ascii=False, indent=1).encode(), b"\n"], path)
 
 
-def _end(face: Face, about: dict[str, Any], answers: list[Answer]) -> Status:
+def _end(face: Face, about: dict[str, Any], answers: list[SpecAnswer]) -> Status:
     from ..checkers.verdict import describe, word, worst
 
     words = [word(answer.verdict) for answer in answers]

@@ -18,7 +18,7 @@ from .refinement import watched
 
 
 @dataclass(frozen=True, kw_only=True)
-class Question:
+class SpecQuestion:
     """What is asked, and how long an answer may take.
 
     Attributes:
@@ -37,7 +37,7 @@ class Question:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Answer:
+class SpecAnswer:
     """What came of one question.
 
     Attributes:
@@ -51,7 +51,7 @@ class Answer:
     run: dict[str, Any] | None = None
 
 
-def check(rules: Rules, question: Question, heard: Heard | None = None) -> Iterator[Answer]:
+def check(rules: Rules, question: SpecQuestion, heard: Heard | None = None) -> Iterator[SpecAnswer]:
     """The answers, each as soon as it is there. What must come true is looked at only where the invariants hold."""
     first = _explored("invariants", rules, question, heard)
     yield first
@@ -61,7 +61,7 @@ def check(rules: Rules, question: Question, heard: Heard | None = None) -> Itera
         yield _come_true(goal, rules, question, is_possible=isinstance(first.verdict, Upheld))
 
 
-def _explored(about: str, rules: Rules, question: Question, heard: Heard | None) -> Answer:
+def _explored(about: str, rules: Rules, question: SpecQuestion, heard: Heard | None) -> SpecAnswer:
     explored: Explored = explore(
         rules,
         lean=question.lean,
@@ -72,18 +72,18 @@ def _explored(about: str, rules: Rules, question: Question, heard: Heard | None)
         jobs=question.jobs,
     )
     run = itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
-    return Answer(about=about, verdict=judged(rules, explored), run=run)
+    return SpecAnswer(about=about, verdict=judged(rules, explored), run=run)
 
 
-def _come_true(goal: Goal, rules: Rules, question: Question, *, is_possible: bool) -> Answer:
+def _come_true(goal: Goal, rules: Rules, question: SpecQuestion, *, is_possible: bool) -> SpecAnswer:
     if not is_possible:
-        return Answer(about=goal.name, verdict=Undecided("the invariants are not upheld", checker=CHECKER))
+        return SpecAnswer(about=goal.name, verdict=Undecided("the invariants are not upheld", checker=CHECKER))
     try:
         with time_limit(question.timeout_s):
             graph = graph_of(rules)
             lasso = miss(rules, graph, goal)
     except TimeUp:
         reason = f"{question.timeout_s:g} s were too short for all fair runs"
-        return Answer(about=goal.name, verdict=Undecided(reason, checker=CHECKER))
+        return SpecAnswer(about=goal.name, verdict=Undecided(reason, checker=CHECKER))
     run = itf(lasso.run, about=f"{goal.name} never comes", back_to=lasso.back_to) if lasso else None
-    return Answer(about=goal.name, verdict=judged_goal(goal, lasso, len(graph.states)), run=run)
+    return SpecAnswer(about=goal.name, verdict=judged_goal(goal, lasso, len(graph.states)), run=run)

@@ -15,7 +15,7 @@ from ...specs.protocols.rules import Rules
 from ..time_limit import TimeUp, time_limit
 from .fingerprint import fingerprint, is_told_apart
 from .forks import forked
-from .run import Run, replayed
+from .run import Behaviour, replayed
 
 Heard: TypeAlias = Callable[[int, int], None]
 """Is told now and then how many states were found, and in how many steps."""
@@ -51,7 +51,7 @@ class Explored:
     depth: int
     fired: Mapping[str, int]
     broken: str = ""
-    run: Run | None = None
+    run: Behaviour | None = None
     cut_short: str = ""
 
     @property

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from ...specs.protocols.rules import Rules, Step
+from ...specs.protocols.rules import Rules, SpecStep
 
 BEYOND: Final = -1
 """In the place of a state beyond the bounds."""
@@ -29,7 +29,7 @@ class Graph:
     begins: array[int] = field(default_factory=lambda: array("q", [0]))
     targets: array[int] = field(default_factory=lambda: array("q"))
     labels: array[int] = field(default_factory=lambda: array("i"))
-    steps: list[Step] = field(default_factory=list)
+    steps: list[SpecStep] = field(default_factory=list)
 
     def edges(self, state: int) -> range:
         """The edges of a state."""

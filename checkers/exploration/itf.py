@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Any, Final
 
 from ...specs.protocols.values import fields_of, in_order
-from .run import Run
+from .run import Behaviour
 
 EXACT: Final = 2**53
 """Whole numbers from here on are not exact in every JSON."""
 
 
-def itf(run: Run, *, about: str, back_to: int | None = None) -> dict[str, Any]:
+def itf(run: Behaviour, *, about: str, back_to: int | None = None) -> dict[str, Any]:
     """The run, with the step that led to each state in its `#meta`.
 
     Args:

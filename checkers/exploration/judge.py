@@ -11,7 +11,7 @@ from ..verdict import Anomaly, Verdict, conclude
 from .changes import changes
 from .explore import Explored
 from .lasso import Lasso
-from .run import Run
+from .run import Behaviour
 
 CHECKER: Final = "exploration"
 
@@ -51,7 +51,7 @@ def judged_goal(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
     return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
 
 
-def told_run(run: Run) -> list[str]:
+def told_run(run: Behaviour) -> list[str]:
     """A line for each step, and below it what it changed."""
     lines = []
     for number, (step, before, after) in enumerate(zip(run.steps, run.states, run.states[1:], strict=False), 1):

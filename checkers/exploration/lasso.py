@@ -6,15 +6,15 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from ...specs.protocols.rules import Goal, Rules, Step
-from .run import Run, is_a_run
+from ...specs.protocols.rules import Goal, Rules, SpecStep
+from .run import Behaviour, is_a_run
 
 
 @dataclass(frozen=True)
 class Lasso:
     """A run whose last state is the one at `back_to`, counted from 0, from which it goes on for ever in the same way."""
 
-    run: Run
+    run: Behaviour
     back_to: int
 
     @property
@@ -23,7 +23,7 @@ class Lasso:
         return self.run.states[self.back_to :]
 
     @property
-    def done_for_ever(self) -> set[Step]:
+    def done_for_ever(self) -> set[SpecStep]:
         """The steps that are taken again and again."""
         return set(self.run.steps[self.back_to :])
 
@@ -48,6 +48,6 @@ def is_fair(rules: Rules, lasso: Lasso) -> bool:
     )
 
 
-def _together(quantifier: Callable[[Iterable[bool]], bool], possible: list[set[Step]]) -> set[Step]:
+def _together(quantifier: Callable[[Iterable[bool]], bool], possible: list[set[SpecStep]]) -> set[SpecStep]:
     """The steps that are possible in all of the states, or in any."""
     return {step for step in set().union(*possible) if quantifier(step in here for here in possible)}

@@ -17,7 +17,7 @@ from ...specs.protocols.rules import Goal, Rules
 from .components import components
 from .graph import Graph
 from .lasso import Lasso
-from .run import Run
+from .run import Behaviour
 
 _Ways: TypeAlias = dict[int, tuple[int, int] | None]
 
@@ -65,9 +65,9 @@ class _Search:
         path = self._way([0], range(len(states)), late.states[0].__eq__) + late
         return Lasso(self._run(path + self._circle(path.end, home[path.end])), back_to=len(path.labels))
 
-    def _run(self, path: _Path) -> Run:
+    def _run(self, path: _Path) -> Behaviour:
         steps, states = self.graph.steps, self.graph.states
-        return Run(tuple(states[each] for each in path.states), tuple(steps[each] for each in path.labels))
+        return Behaviour(tuple(states[each] for each in path.states), tuple(steps[each] for each in path.labels))
 
     def _fair(self, part: Collection[int]) -> Iterator[set[int]]:
         """Sets of states, each connected with each, in which a run can be fair for ever."""

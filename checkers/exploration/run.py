@@ -6,18 +6,18 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ...specs.protocols.rules import Rules, Step
+from ...specs.protocols.rules import Rules, SpecStep
 
 
 @dataclass(frozen=True)
-class Run:
+class Behaviour:
     """States, and the steps between them: there is one step fewer than states."""
 
     states: tuple[Any, ...]
-    steps: tuple[Step, ...]
+    steps: tuple[SpecStep, ...]
 
 
-def replayed(rules: Rules, keys: Iterable[Any], key: Callable[[Any], Any]) -> Run:
+def replayed(rules: Rules, keys: Iterable[Any], key: Callable[[Any], Any]) -> Behaviour:
     """The run through states with these keys, of which the first is that of the first state.
 
     Where several steps lead on, it is the one that comes first in the protocol.
@@ -28,12 +28,12 @@ def replayed(rules: Rules, keys: Iterable[Any], key: Callable[[Any], Any]) -> Ru
         step, after = next((step, after) for step, after in rules.steps(states[-1]) if key(after) == each)
         steps.append(step)
         states.append(after)
-    return Run(tuple(states), tuple(steps))
+    return Behaviour(tuple(states), tuple(steps))
 
 
-def is_a_run(rules: Rules, run: Run) -> bool:
+def is_a_run(rules: Rules, run: Behaviour) -> bool:
     """Whether every step is possible, and leads to where the run says: looked up in the protocol, one by one."""
     actions = {action.name: action.rule for action in rules.actions}
-    ways: Sequence[tuple[Any, Step, Any]] = list(zip(run.states, run.steps, run.states[1:], strict=False))
+    ways: Sequence[tuple[Any, SpecStep, Any]] = list(zip(run.states, run.steps, run.states[1:], strict=False))
     is_whole = len(run.states) == len(run.steps) + 1 and run.states[0] == rules.initial
     return is_whole and all(actions[step.action](before, *step.chosen) == after for before, step, after in ways)

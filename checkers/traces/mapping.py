@@ -16,12 +16,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, Protocol, TypeAlias
 
-from ...specs.protocols.rules import Step
+from ...specs.protocols.rules import SpecStep
 
 Event: TypeAlias = Mapping[str, Any]
 """A line of a log."""
 
-Way: TypeAlias = Step | Sequence[Step]
+Way: TypeAlias = SpecStep | Sequence[SpecStep]
 """What may have happened: one step, or several that were logged as one; none of them: nothing that the protocol speaks of."""
 
 

@@ -13,7 +13,7 @@ from typing import Any, Final, TypeAlias
 
 from msgspec import Struct, structs
 
-from ...specs.protocols.rules import Rules, Step, rules_of
+from ...specs.protocols.rules import Rules, SpecStep, rules_of
 from .growing import grown_from
 from .mapping import Event, Map, Way
 
@@ -23,10 +23,10 @@ SILENT_MAX: Final = 12
 STATES_MAX: Final = 5_000
 """Where more states are possible at a time, a log says too little."""
 
-Trail: TypeAlias = "tuple[Trail, tuple[Step, ...]] | None"
+Trail: TypeAlias = "tuple[Trail, tuple[SpecStep, ...]] | None"
 """The steps of the last event, those before it that nobody logged included, behind the trail of all earlier events."""
 
-_Layer: TypeAlias = "dict[Any, tuple[Trail, tuple[Step, ...]]]"
+_Layer: TypeAlias = "dict[Any, tuple[Trail, tuple[SpecStep, ...]]]"
 """States between two events: the trail up to the first, and what was done since then."""
 
 _Found: TypeAlias = "dict[Any, tuple[Trail, list[str]]]"
@@ -89,7 +89,7 @@ class Validator:
                 return self._stop(event)
         return self._stop(event, doubt=f"more than {SILENT_MAX} steps that nobody logged may have been taken in a row")
 
-    def taken(self, state: Any, steps: Iterable[Step]) -> Any:
+    def taken(self, state: Any, steps: Iterable[SpecStep]) -> Any:
         """The state that steps lead to; None where one of them is not possible."""
         for each in steps:
             state = self._rules[each.action](state, *each.chosen)
@@ -117,7 +117,7 @@ class Validator:
                 fields.append(name)
         return fields
 
-    def _silently(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[Step, ...]]]]:
+    def _silently(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[SpecStep, ...]]]]:
         for state, (trail, done) in layer.items():
             for each in self._silent(event, state):
                 after = self.taken(state, (each,))
@@ -168,12 +168,12 @@ def validate(mapping: Map, events: Iterable[Event]) -> Validator:
     return validator
 
 
-def steps_of(way: Way) -> tuple[Step, ...]:
+def steps_of(way: Way) -> tuple[SpecStep, ...]:
     """The steps that are meant: one, or several."""
-    return (way,) if isinstance(way, Step) else tuple(way)
+    return (way,) if isinstance(way, SpecStep) else tuple(way)
 
 
-def witness(trail: Trail) -> tuple[tuple[Step, ...], ...]:
+def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
     """For each event, the steps that led to it."""
     found = []
     while trail is not None:
@@ -182,7 +182,7 @@ def witness(trail: Trail) -> tuple[tuple[Step, ...], ...]:
     return tuple(reversed(found))
 
 
-def proves(mapping: Map, events: Iterable[Event], steps: Iterable[Iterable[Step]]) -> bool:
+def proves(mapping: Map, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
     """Whether a log is a behaviour because of these steps for each of its events: taken one by one, without any search."""
     protocol, state = mapping.protocol, mapping.protocol.initial()
     for event, ways in zip(events, steps, strict=True):
@@ -195,5 +195,5 @@ def proves(mapping: Map, events: Iterable[Event], steps: Iterable[Iterable[Step]
     return True
 
 
-def _nothing(_event: Event, _state: Any) -> tuple[Step, ...]:
+def _nothing(_event: Event, _state: Any) -> tuple[SpecStep, ...]:
     return ()

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from ..protocols.causal_broadcast import CausalBroadcast, Message, State
-from ..protocols.rules import Step, step
+from ..protocols.rules import SpecStep, step
 from .notes import THREE, Noted, nodes_of
 
 
@@ -47,7 +47,7 @@ class ChatNotes:
                 posts[event["message"]] = {"sender": node, "clock": tuple(counts.get(each, 0) for each in self.nodes)}
             yield {**event, **posts.get(event["message"], {})}
 
-    def steps(self, event: Noted, _state: State) -> Iterator[Step]:
+    def steps(self, event: Noted, _state: State) -> Iterator[SpecStep]:
         """What a note stands for; the delivery of what nobody has posted stands for nothing."""
         process = self.nodes.index(event["node"])
         if event["kind"] == "posted":

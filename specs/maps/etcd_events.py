@@ -40,7 +40,7 @@ class HardState(msgspec.Struct):
     commit: int
 
 
-class Message(msgspec.Struct, rename="camel"):
+class EtcdMessage(msgspec.Struct, rename="camel"):
     """What a node has heard or sent."""
 
     type: Type
@@ -85,7 +85,7 @@ class Traced(msgspec.Struct):
     role: Role
     log: int
     conf: tuple[list[int], Annotated[list[int], msgspec.Meta(max_length=0)]]
-    msg: Message | None = None
+    msg: EtcdMessage | None = None
     prop: Properties = msgspec.field(default_factory=Properties)
 
 
@@ -116,7 +116,7 @@ def flat(number: int, told: Any) -> Mapping[str, Any]:
     return {**found, **_change(number, event)}
 
 
-def _message(message: Message) -> Mapping[str, Any]:
+def _message(message: EtcdMessage) -> Mapping[str, Any]:
     return {
         "type": message.type,
         "message term": message.term,

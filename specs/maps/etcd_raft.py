@@ -13,7 +13,7 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ..protocols.raft_members import RaftMembers
 from ..protocols.raft_members_state import Kind, Message, Node, State, stored_by
-from ..protocols.rules import Step, step
+from ..protocols.rules import SpecStep, step
 from .etcd_events import Role, Type, flat
 
 KINDS: Final[Mapping[Type, Kind]] = {
@@ -59,7 +59,7 @@ class EtcdRaft:
         for event in chain(first, events):
             yield {**event, "founders": founders} if event.get("newconf") else event
 
-    def steps(self, event: Mapping[str, Any], _state: State) -> Iterable[Step | Sequence[Step]]:
+    def steps(self, event: Mapping[str, Any], _state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
         """What an event stands for."""
         name = event["nid"]
         match event["name"]:
@@ -81,7 +81,7 @@ class EtcdRaft:
                 return [step("found", name, event["founders"]), step("apply", name)] if event["newconf"] else [[]]
         return [self.message_step(name, event)]
 
-    def message_step(self, name: int, event: Mapping[str, Any]) -> Step:
+    def message_step(self, name: int, event: Mapping[str, Any]) -> SpecStep:
         """What a node has heard or said."""
         if event["name"].startswith("Receive"):
             return step("hear", name, heard(event))

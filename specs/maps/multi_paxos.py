@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from ...histories.values import freeze
 from ..protocols.multi_paxos import PaxosLog, State
-from ..protocols.rules import Step, step
+from ..protocols.rules import SpecStep, step
 from .notes import THREE, Noted, nodes_of
 
 KINDS: Final = frozenset({"promised", "accepted", "decided", "applied", "acknowledged", "installed", "restored"})
@@ -48,7 +48,7 @@ class PaxosNotes:
             elif kind in KINDS:
                 yield event
 
-    def steps(self, event: Noted, state: State) -> Iterator[Step | Sequence[Step]]:
+    def steps(self, event: Noted, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
         """What a note stands for."""
         node = self.nodes.index(event["node"])
         match event["kind"]:
@@ -71,7 +71,7 @@ class PaxosNotes:
             case _:
                 yield []
 
-    def voted(self, node: int, event: Noted, state: State) -> Iterator[Step]:
+    def voted(self, node: int, event: Noted, state: State) -> Iterator[SpecStep]:
         """The first vote for a command shows that it was proposed; the last vote of a node may be noted again."""
         number, ballot, command = event["slot"], tuple(event["ballot"]), freeze(event["value"])
         slot = state.slots[number - 1]

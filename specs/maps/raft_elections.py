@@ -9,7 +9,7 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ..protocols.protocol import action, put, replace
 from ..protocols.raft_election import Election, Node, RequestVote, State, Vote
-from ..protocols.rules import Step, step
+from ..protocols.rules import SpecStep, step
 from .notes import nodes_of
 
 KINDS: Final = frozenset({"term", "voted", "leads", "crash", "restored"})
@@ -78,7 +78,7 @@ class RaftElections:
         if before:
             yield before
 
-    def steps(self, event: Mapping[str, Any], state: State) -> Iterable[Step | Sequence[Step]]:
+    def steps(self, event: Mapping[str, Any], state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
         """What a note stands for."""
         number = self.nodes.index(event["node"])
         match event["kind"]:
@@ -95,7 +95,7 @@ class RaftElections:
                 return [step("restart", number)]
         return self.restored(number, event["term"], event["voted"])
 
-    def elected(self, number: int, event: Mapping[str, Any], state: State) -> Iterator[Sequence[Step]]:
+    def elected(self, number: int, event: Mapping[str, Any], state: State) -> Iterator[Sequence[SpecStep]]:
         """All votes are counted. Who has crashed may have voted before that, and not have noted it."""
         term = event["term"]
         given = [voter for voter in range(len(self.nodes)) if Vote(term, voter, number) in state.messages]
@@ -106,7 +106,7 @@ class RaftElections:
                 counts = [step("count", Vote(term, voter, number)) for voter in (*given, *down)]
                 yield [*votes, *counts, step("lead", number)]
 
-    def restored(self, number: int, term: int, voted: str | None) -> Iterator[Sequence[Step]]:
+    def restored(self, number: int, term: int, voted: str | None) -> Iterator[Sequence[SpecStep]]:
         """What is on the disk, where the last vote or term may not have been noted before the crash."""
         yield []
         if voted is None:

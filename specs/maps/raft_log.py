@@ -8,7 +8,7 @@ from typing import Any, Final
 from ...histories.values import freeze
 from ..protocols.raft_log import RaftLog
 from ..protocols.raft_log_state import Entries, LogEntry, State
-from ..protocols.rules import Step, step
+from ..protocols.rules import SpecStep, step
 from .notes import THREE, Noted, nodes_of
 from .raft_notes import joined
 
@@ -44,7 +44,7 @@ class RaftNotes:
         """One event for each thing that a node did."""
         return joined(events)
 
-    def steps(self, event: Noted, state: State) -> Iterator[Step | Sequence[Step]]:
+    def steps(self, event: Noted, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
         """What an event stands for."""
         number = self.numbers[event["node"]]
         leads = state.nodes[number].role == "leader"
@@ -68,7 +68,7 @@ class RaftNotes:
             case _:
                 yield self.election(number, event, state)
 
-    def election(self, number: int, event: Noted, state: State) -> Sequence[Step]:
+    def election(self, number: int, event: Noted, state: State) -> Sequence[SpecStep]:
         """What a note about terms and votes stands for."""
         if event["kind"] == "voted":
             return [step("vote", number, self.numbers[event["candidate"]])]
@@ -81,7 +81,7 @@ class RaftNotes:
             return [step("time_out", number)]
         return [step("hear", number, event["term"])]
 
-    def proposal(self, number: int, event: Noted, state: State, command: Hashable) -> Step:
+    def proposal(self, number: int, event: Noted, state: State, command: Hashable) -> SpecStep:
         """A leader's next entry: a change of the members, if the event has new ones."""
         log = state.nodes[number].log
         changed = log.members ^ {self.numbers[name] for name in event["members"]} if "members" in event else ()
@@ -89,7 +89,7 @@ class RaftNotes:
 
     # --- what a disk tells
 
-    def restored(self, number: int, event: Noted, state: State) -> Iterator[Sequence[Step]]:
+    def restored(self, number: int, event: Noted, state: State) -> Iterator[Sequence[SpecStep]]:
         """A restart, and before it what reached the disk and was not noted any more."""
         restart = step("restart", number, event["snapshot_index"])
         if number >= len(self.founders) and not state.nodes[number].term and event["last_index"]:
@@ -98,7 +98,7 @@ class RaftNotes:
         else:
             yield [*self.ballot(number, event, state), *self.written(number, event, state), restart]
 
-    def ballot(self, number: int, event: Noted, state: State) -> Iterator[Step]:
+    def ballot(self, number: int, event: Noted, state: State) -> Iterator[SpecStep]:
         """The term and the vote that were not noted."""
         node, vote = state.nodes[number], self.numbers.get(event["voted"])
         if event["term"] > node.term:
@@ -106,7 +106,7 @@ class RaftNotes:
         if vote not in {None, number} and (event["term"], vote) != (node.term, node.voted_for):
             yield step("vote", number, vote)
 
-    def written(self, number: int, event: Noted, state: State) -> Iterator[Step]:
+    def written(self, number: int, event: Noted, state: State) -> Iterator[SpecStep]:
         """The change of the log that was not noted; there is one at most, since each is noted before the next."""
         node, last = state.nodes[number], event["last_index"]
         if event["snapshot_index"] > node.commit:
@@ -118,7 +118,7 @@ class RaftNotes:
         else:
             yield from self.copied(number, state.terms[node.term].log or node.log, node.log.length, last)
 
-    def inherited(self, number: int, event: Noted, state: State) -> Iterator[Sequence[Step]]:
+    def inherited(self, number: int, event: Noted, state: State) -> Iterator[Sequence[SpecStep]]:
         """A node that joins with the old disk of another one has what it could have got from some leader by itself."""
         last, snapshot, ballot = event["last_index"], event["snapshot_index"], list(self.ballot(number, event, state))
         logs = [(term, each.log) for term, each in enumerate(state.terms[: event["term"] + 1]) if each.log]
@@ -126,7 +126,7 @@ class RaftNotes:
             copied = [*self.copied(number, log, 0, last), *([step("learn", number, snapshot)] if snapshot else [])]
             yield [*ballot, *copied] if term == event["term"] else [step("hear", number, term), *copied, *ballot]
 
-    def silent(self, event: Noted, state: State) -> Iterator[Step]:
+    def silent(self, event: Noted, state: State) -> Iterator[SpecStep]:
         """Such a disk may be that of a leader or a candidate that crashed before it noted its last step."""
         if event["kind"] != "restored" or event["node"] in self.founders:
             return
@@ -139,7 +139,7 @@ class RaftNotes:
         elif (event["term"], event["last_index"]) == (node.term, node.log.length + 1):
             yield self.proposal(number, event, state, self.entry(event["last_index"], node.term).command)
 
-    def copied(self, number: int, log: Entries, has: int, last: int) -> Iterator[Step]:
+    def copied(self, number: int, log: Entries, has: int, last: int) -> Iterator[SpecStep]:
         """A node that has so many entries takes more from this log."""
         for index in range(has + 1, min(last, log.length) + 1):
             yield step("append", number, self.entry(index, log.term_at(index) or 0))

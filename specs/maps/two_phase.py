@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
-from ..protocols.rules import Step, step
+from ..protocols.rules import SpecStep, step
 from ..protocols.two_phase import State, TwoPhase
 from .notes import THREE
 
@@ -33,7 +33,7 @@ class Transactions:
         """The map for a transaction that a coordinator has enlisted nodes for."""
         return Transactions(event["node"], event.get("participants", ()))
 
-    def steps(self, event: Mapping[str, Any], state: State) -> Iterable[Step | Sequence[Step]]:
+    def steps(self, event: Mapping[str, Any], state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
         """What a note stands for."""
         node = event["node"]
         number = self.participants.index(node) if node in self.participants else None
@@ -52,7 +52,7 @@ class Transactions:
             case _:
                 yield []
 
-    def decided(self, decision: str) -> Sequence[Step]:
+    def decided(self, decision: str) -> Sequence[SpecStep]:
         """The coordinator decides; to commit, it has heard from all."""
         heard = (
             [step("hear_prepared", number) for number in range(len(self.participants))] if decision == "commit" else []

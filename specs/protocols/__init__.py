@@ -1,14 +1,14 @@
 """Protocols as transition systems: what can happen, and what must be true whatever happens."""
 
 from .protocol import Immutable, action, eventually, invariant, put, replace
-from .rules import Rules, Step, rules_of, step
+from .rules import Rules, SpecStep, rules_of, step
 from .specification import Specification
 
 __all__ = [
     "Immutable",
     "Rules",
+    "SpecStep",
     "Specification",
-    "Step",
     "action",
     "eventually",
     "invariant",

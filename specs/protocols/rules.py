@@ -17,7 +17,7 @@ from .values import in_order, told
 M = TypeVar("M")
 
 
-class Step(NamedTuple):
+class SpecStep(NamedTuple):
     """An action, with what was chosen for it."""
 
     action: str
@@ -27,9 +27,9 @@ class Step(NamedTuple):
         return f"{self.action}({', '.join(map(told, self.chosen))})"
 
 
-def step(action: str, *chosen: Any) -> Step:
+def step(action: str, *chosen: Any) -> SpecStep:
     """The step that an action takes with these choices."""
-    return Step(action, chosen)
+    return SpecStep(action, chosen)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -58,9 +58,9 @@ class Action:
         found = [in_order(domain(state)) if callable(domain) else domain for domain in self.domains]
         return tuple(found[0] if len(found) == 1 else product(*found))
 
-    def with_choice(self, chosen: Any) -> Step:
+    def with_choice(self, chosen: Any) -> SpecStep:
         """The step for one of its choices."""
-        return Step(self.name, (chosen,) if len(self.domains) == 1 else chosen)
+        return SpecStep(self.name, (chosen,) if len(self.domains) == 1 else chosen)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,7 +115,7 @@ class Rules:
     def _moves(self) -> list[tuple[Callable[..., Any], int, Sequence[Any] | None, Callable[[Any], Sequence[Any]]]]:
         return [(action.rule, len(action.domains), action.fixed, action.choices) for action in self.actions]
 
-    def steps(self, state: Any) -> Iterator[tuple[Step, Any]]:
+    def steps(self, state: Any) -> Iterator[tuple[SpecStep, Any]]:
         """Every step that is possible here, with the next state."""
         for number, chosen, after in self.successors(state):
             yield self.actions[number].with_choice(chosen), after

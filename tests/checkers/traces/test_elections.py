@@ -13,7 +13,7 @@ from upheld.checkers.traces.judge import judged_together
 from upheld.checkers.traces.mutations import power
 from upheld.checkers.traces.together import follow_together
 from upheld.checkers.verdict import Refuted, Upheld
-from upheld.specs.protocols import Step, step
+from upheld.specs.protocols import SpecStep, step
 from upheld.specs.protocols.raft_election import Election, RequestVote, State, Vote
 
 RUNS = 200
@@ -101,7 +101,7 @@ class Elections:
 
     protocol = Election(nodes=3)
 
-    def steps(self, event: Mapping[str, Any], _state: State) -> Iterable[Step]:
+    def steps(self, event: Mapping[str, Any], _state: State) -> Iterable[SpecStep]:
         node, term = event["node"], event["term"]
         match event["did"]:
             case "stand":

@@ -15,7 +15,7 @@ from upheld.checkers.traces.mutations import power
 from upheld.checkers.traces.together import follow_together
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.errors import UsageError
-from upheld.specs.protocols import Immutable, Step, action, invariant, replace, step
+from upheld.specs.protocols import Immutable, SpecStep, action, invariant, replace, step
 
 SIZE = 5
 numbers = st.integers(0, SIZE - 1)
@@ -49,13 +49,13 @@ class Walks:
     def __init__(self, protocol: Walk) -> None:
         self.protocol = protocol
 
-    def steps(self, event: Mapping[str, Any], _state: int) -> Iterable[Step]:
+    def steps(self, event: Mapping[str, Any], _state: int) -> Iterable[SpecStep]:
         return [step("go", letter) for letter in ("ab" if event["did"] == "?" else event["did"])]
 
     def shown(self, _event: Mapping[str, Any], state: int) -> Mapping[str, Any]:
         return {"at": state}
 
-    def silent(self, _event: Mapping[str, Any], _state: int) -> Iterable[Step]:
+    def silent(self, _event: Mapping[str, Any], _state: int) -> Iterable[SpecStep]:
         return [step("go", "s")]
 
 
@@ -168,7 +168,7 @@ class Office:
 class Letters:
     protocol = Office()
 
-    def steps(self, event: Mapping[str, Any], _state: Post) -> Iterable[Step]:
+    def steps(self, event: Mapping[str, Any], _state: Post) -> Iterable[SpecStep]:
         return [step("take", event["letter"])]
 
     def shown(self, _event: Mapping[str, Any], state: Post) -> Mapping[str, Any]:
