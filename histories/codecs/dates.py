@@ -66,7 +66,7 @@ def nanoseconds(text: str, first: First | None, known: dict[str, int]) -> int | 
     """
     text = text.strip()
     before, _, part = text.partition(".")
-    if before in known and part.removesuffix("Z").isdigit():
+    if before in known and part.isascii() and part.removesuffix("Z").isdigit():
         return known[before] * 10**9 + _fraction(part.removesuffix("Z"))
     match = _WHEN.fullmatch(text)
     if match is None:

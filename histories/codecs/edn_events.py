@@ -33,7 +33,9 @@ edn_as_json: Final[Callable[[str], str | None]] = getattr(native.core, "edn_as_j
 
 _PLAIN_DEPTH: Final = 32
 """How deep those forms may be, with the tags of their records."""
-_BEGINS: Final = re.compile(rb"(?:[\s,]+|;[^\n]*\n|#_\s*\S+)*[\[(]?(?:[\s,]+|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{\s*:")
+_BEGINS: Final = re.compile(
+    rb"(?:[\s,]+|;[^\n]*\n|#_\s*(?:(?!\{\s*:)\S)*)*+[\[(]?(?:[\s,]+|;[^\n]*\n)*+(?:#[\w.$-]+\s*)?\{\s*:"
+)
 _LIST: Final = re.compile(rb":[\w./*+!?-]+[\s,]*(?=[\[(](?:[\s,]|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{)")
 """What stands before a list of maps that is a value of a map."""
 _STEP: Final = re.compile(rb"(?P<opens>[\[({])|(?P<closes>[\])}])|:type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b")
@@ -95,7 +97,7 @@ def read(source: Source, draft: Draft) -> None:
     """
     draft.pairs = None
     events = _Events(draft, alone=source.is_enclosed)
-    natively = NativeLines("edn", answers=True, is_ready=events.are_complete)
+    natively = NativeLines("edn", answers=True, is_ready=events.are_complete, count=events.count)
     for piece in source.pieces():
         for first, left in natively.read(piece, source.number, draft):
             for number, line in enumerate(BytesIO(left), first):
@@ -109,7 +111,7 @@ class _Events:
     def __init__(self, draft: Draft, *, alone: bool) -> None:
         self._draft = draft
         self._reader = self._new(enclosed=True, alone=alone)
-        self._began, self._bytes = 0, 0
+        self._began, self._next, self._bytes = 0, 0, 0
 
     def _new(self, *, enclosed: bool, alone: bool = False) -> EdnReader:
         return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, alone=alone)
@@ -118,8 +120,14 @@ class _Events:
         """Whether each that has begun has ended, and another may follow."""
         return self._reader.is_between
 
+    def count(self, lines: int, _events: int) -> None:
+        """Go on behind what was added at once."""
+        self._next += lines
+        self._began = self._next - 1
+
     def take(self, piece: bytes, line: int) -> None:
         """Add the events that end in this piece; one that is broken is left out where that is allowed."""
+        self._next = line + piece.endswith(b"\n")
         if not self._reader.is_inside:
             self._began = line
         elif self._draft.lenient and piece[:1] in b"{#":  # an event begins, so the one before it never ended

@@ -34,7 +34,7 @@ def recognise(head: bytes) -> bool:
     """Whether the first object is a request of etcd with its times."""
     first = first_object(head)
     asked = first.get("Input")
-    return isinstance(asked, Mapping) and "Call" in first and "Txn" in asked and asked.get("Type") in _TYPES
+    return isinstance(asked, Mapping) and "Call" in first and "Txn" in asked and str(asked.get("Type")) in _TYPES
 
 
 def read(source: Source, draft: Draft) -> None:
@@ -125,7 +125,7 @@ class _Request:
     def __init__(self, line: int, told: Mapping[str, Any]) -> None:
         self.line, self._told = line, told
         self._asked, self._answered = _part(told, "Input"), _part(told, "Output")
-        self._type = self._asked.get("Type")
+        self._type = str(self._asked.get("Type"))
         if self._type not in _TYPES or "Call" not in told:
             raise MalformedHistory("no request of etcd", hint=f"Its Type is one of {', '.join(sorted(_TYPES))}")
         self._is_known = not any(self._answered.get(name) for name in ("Error", "PartialResponse", "Persisted"))

@@ -149,7 +149,7 @@ class Headings:
         same = [place for place, each in enumerate(self.names) if each.strip() == name]
         if not same and _plain(name) in self._spelt:
             same = [self._spelt[_plain(name)]]
-        if not same and name.isdigit() and 0 < int(name) <= len(self.names):
+        if not same and name.isdecimal() and 0 < int(name) <= len(self.names):
             same = [int(name) - 1]
         if not same:
             known = ", ".join(each.strip() for each in self.names if each.strip())

@@ -87,7 +87,13 @@ def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce, *, answe
     array = _Array(draft, add, at_once, line=source.number + 1, is_enclosed=source.is_enclosed)
 
     def one_by_one(lines: Sequence[bytes], first: int, _: Draft) -> None:
-        array.take("".join(decode_lines([line], number) for number, line in enumerate(lines, first)))
+        text = list[str]()
+        try:
+            text.extend(decode_lines([line], number) for number, line in enumerate(lines, first))
+        except MalformedHistory:
+            array.take("".join(text), is_last=True)  # what is wrong before that line is said first
+            raise
+        array.take("".join(text))
 
     natively = NativeLines("json-item", answers, array.is_between, array.count)
     for piece in source.pieces():
@@ -126,13 +132,13 @@ class _Array:
         self._line += lines
         self._event += events
 
-    def take(self, piece: str) -> None:
+    def take(self, piece: str, *, is_last: bool = False) -> None:
         """Add the objects that end in this piece."""
         self._more.append(piece)
         self._size += len(piece)
         if self._size > self._draft.limits.line_bytes_max + PIECE_BYTES:
             raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._line)
-        if self._size >= self._wanted:
+        if is_last or self._size >= self._wanted:
             self._read()
 
     def _read(self) -> None:
@@ -169,7 +175,7 @@ class _Array:
             self._is_closed = True
             return begin + 1
         if sign != "{" or not self._is_open or self._is_closed:
-            raise _broken(self._text[begin:]).located(line=self._line, event=self._event + 1)
+            raise _broken(self._text[begin:].partition("\n")[0]).located(line=self._line, event=self._event + 1)
         try:
             _, end = _JSON.raw_decode(self._text, begin)
         except (ValueError, RecursionError):

@@ -113,6 +113,8 @@ class _Spread:
                 raise (
                     _torn(self._line) if is_torn else MalformedHistory(f"not JSON: {error.msg}", line=self._line)
                 ) from error
+            except ValueError as error:
+                raise MalformedHistory("a number has far too many digits", line=self._line) from error
             self._go_to(end)
             return told
 

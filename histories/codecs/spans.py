@@ -27,7 +27,7 @@ NAME = "otlp"
 _SPANS: Final = b'"resourceSpans"'
 _WHOLE: Final = re.compile(r"-?\d{1,20}", re.ASCII)
 _CLIENT: Final = 3
-_STATUS: Final = {0: "ok", 1: "ok", 2: "error"}
+_FINE: Final = (0, 1)
 """A status that nobody set says that nothing went wrong."""
 
 
@@ -77,7 +77,7 @@ def _spans(told: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
                     "name": span.get("name"),
                     "start_ns": _nanoseconds(span.get("startTimeUnixNano")),
                     "end_ns": _nanoseconds(span.get("endTimeUnixNano")),
-                    "status": _STATUS.get(status.get("code", 0), "error"),
+                    "status": "ok" if status.get("code", 0) in _FINE else "error",
                     "span.kind": span.get("kind"),
                 }
 

@@ -1,59 +1,81 @@
-"""Damaged files are a history or are refused, and the native reader makes of them what its twin does.
+"""Damaged files are a history or are refused, the same in both engines; `readers.py` tries as many as one likes.
 
     UPHELD_LAWS=long pytest tests/laws/test_readers.py
 
-reads 5,000 of each format.
+reads 3,000 of each format.
 """
 
 from __future__ import annotations
 
 import io
 import os
-from random import Random
+from importlib import import_module
+from unittest.mock import patch
 
 import pytest
 
-from upheld import read_history, write_history
-from upheld.histories.codecs import native_lines
+from upheld import native
+from upheld.histories.codecs.codec import Draft
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.formats import WRITERS
-from upheld.histories.reading import ReadingOptions
-from upheld.specs.generation import Order, generate
+from upheld.histories.formats import CODECS
+from upheld.histories.reading import DEFAULT_OPTIONS
 
-FILES = 5_000 if os.environ.get("UPHELD_LAWS") == "long" else 60
-BITS = (
-    *rb'null nil true 1.0 -0 1e400 99999999999999999999 " \ \u0061 \ud800 [ ] { } , : # "index":3, "key":[1], "node":7,'.split(),
-    *(b"\n", b"\r", b" ", b"\xff", b"\x00", b"[" * 300, b'"error":null,', b'"value":2,', b'"session":"s",'),
-)
+readers = import_module("definitions.readers")
+damage = import_module("definitions.damage")
 
-
-def damaged(text: bytes, dice: Random) -> bytes:
-    for _ in range(dice.choice((1, 1, 2, 5))):
-        at = dice.randrange(len(text))
-        at = text.find(dice.choice((b":", b",", b" ")), at) + 1 if dice.random() < 0.6 else at
-        text = text[:at] + dice.choice((*BITS, b"", text[at - 30 : at])) + text[at + dice.choice((0, 0, 1, 3, 20)) :]
-    return text
+FILES = 3_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
+JSON = b'{"index":0,"process":0,"type":"%b","f":"write","value":%b}\n'
+EDN = b"{:process 0, :type :%b, :f :write, :value %b}\n"
+LOG = b"INFO  jepsen.util - 0\t:%b\t:write\t%b\n"
 
 
-def read(text: bytes):
-    try:
-        history = ReadingOptions().read_stream(io.BytesIO(text), "damaged")
-    except MalformedHistory as problem:
-        return str(problem)
-    return history, list(history.lines), history.notes
+def writes(line: bytes, *values: bytes) -> bytes:
+    return b"".join(line % (kind, value) for value in values for kind in (b"invoke", b"ok"))
 
 
-@pytest.mark.parametrize("name", [writer.NAME for writer in WRITERS])
-def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name, tmp_path, monkeypatch) -> None:
-    (tmp_path / "made").write_bytes(b"".join(generate(Order(model="kv", operations=8, keys=2, failing=0.2))))
-    write_history(read_history(tmp_path / "made"), tmp_path / "whole", format=name)
-    texts = [damaged((tmp_path / "whole").read_bytes(), Random(seed)) for seed in range(FILES)]
-    found = [*map(read, texts)]
-    assert {*map(type, found)} == {str, tuple}
-    monkeypatch.setattr(native_lines, "code_lines", None)
-    for text, natively in zip(texts, found, strict=True):
-        assert read(text) == natively, text
+@pytest.mark.parametrize("name", [codec.NAME for codec in CODECS])
+def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name) -> None:
+    assert {readers.judged(*readers.case(name, 0, number)) for number in range(FILES)} == {"read", "refused"}
+
+
+@pytest.mark.parametrize(("line", "nil"), [(JSON, b"null"), (EDN, b"nil"), (LOG, b"nil")])
+def test_a_value_is_the_same_whether_the_core_or_python_meets_it_first(line, nil) -> None:
+    short = [value for value in damage.VALUES if len(value) < 30]
+    pairs = [b"[%b, %b]" % (value, value) for value in short]
+    legible = [pair for pair in pairs if readers.judged(writes(line, pair), {}) == "read"]
+    assert len(legible) > 40
+    assert readers.judged(writes(line, b"[1,%b]" % nil, *legible, *legible[::-1]), {}) == "read"
+
+
+@pytest.mark.skipif(native.core is None, reason="the native core is not there")
+@pytest.mark.parametrize("line", [JSON, EDN, LOG, EDN.replace(b"}", b', :key "k"}')])
+def test_the_core_reads_all_lines_of_a_long_file_that_are_plain(line) -> None:
+    values = [b"%d" % number for number in range(10_000)]
+    with patch.object(Draft, "add", autospec=True, side_effect=Draft.add) as one_by_one:
+        history = DEFAULT_OPTIONS.read_stream(io.BytesIO(writes(line, *values, b"1.5", *values)), "long")
+    assert one_by_one.call_count < 10
+    columns = history.columns
+    assert [columns.values[code] for code in columns.value[1::2]] == [*range(10_000), 1.5, *range(10_000)]
+    assert len(columns.values) == len({*columns.values})
+
+
+FOUND = {
+    "space that could be parted in many ways": b"," * 100 + b"x\n",
+    "a list without an end": b"[" + writes(EDN, b"1", b"2"),
+    "a type that is a list": b'{"Input":{"Type":[],"Txn":null},"Call":1}\n',
+    "a number of too many digits": b'{"resourceSpans":\n%b}' % (b"9" * 5_000),
+    "a status that is a list": b'{"resourceSpans":[{"scopeSpans":[{"spans":[{"status":{"code":[]}}]}]}]}\n',
+    "a digit that is no number": "client,op,start,end\nA,put,2026-03-01 10:00:00.1,2026-03-01 10:00:00.²\n".encode(),
+}
+
+
+@pytest.mark.parametrize("name", FOUND)
+def test_what_is_rare_among_damaged_files_is_refused(name) -> None:
+    assert readers.judged(FOUND[name], {}) == "refused"
 
 
 def test_half_of_a_surrogate_pair_is_named_in_the_message() -> None:
-    assert "unknown type" in read(b"{:process 0, :type :invoke, :f :read}\n{:process 0, :type \\ud800, :f :read}\n")
+    with pytest.raises(MalformedHistory, match="unknown type"):
+        DEFAULT_OPTIONS.read_stream(
+            io.BytesIO(EDN % (b"invoke", b"1") + b"{:process 0, :type \\ud800, :f :read}\n"), ""
+        )
