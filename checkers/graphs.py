@@ -23,13 +23,21 @@ class Edge(NamedTuple):
 
 def anomaly_graph(edges: Iterable[Edge]) -> nx.MultiDiGraph[Any]:
     """What `Anomaly.graph` holds."""
-    import networkx as nx  # noqa: PLC0415  # heavy, and only a refutation needs it
+    import networkx as nx  # noqa: PLC0415  # heavy, and only those need it who ask for the graph
 
     graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
     for before, after, kind, reason in edges:
         told: dict[str, Any] = {"kind": kind} if kind else {}
         graph.add_edge(before, after, **told, reason=reason)
     return graph
+
+
+def as_listed(edges: Collection[Edge]) -> list[Edge]:
+    """The edges as that graph lists them: by where they begin, then by where they end, each as it was first met."""
+    between: dict[Hashable, dict[Hashable, list[Edge]]] = {vertex: {} for edge in edges for vertex in edge[:2]}
+    for edge in edges:
+        between[edge.before].setdefault(edge.after, []).append(edge)
+    return [edge for ends in between.values() for parallel in ends.values() for edge in parallel]
 
 
 def topological(after: Mapping[V, Collection[V]]) -> tuple[list[V], list[V]]:

@@ -19,6 +19,7 @@ from ..histories.evidence import Evidence
 from ..histories.history import History
 from ..histories.trace import Note, Trace
 from ..histories.values import Value, thaw, to_json
+from .graphs import Edge, anomaly_graph, as_listed
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -97,7 +98,7 @@ class Undecided(Finding):
 Verdict: TypeAlias = Upheld | Refuted | Undecided
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, init=False)
 class Anomaly:
     """Evidence that a person can check by hand.
 
@@ -107,19 +108,41 @@ class Anomaly:
         operations: the operations involved, as they stand in the history that was judged.
         history: a 1-minimal sub-history that is refuted by itself, where one can be cut out.
         facts: the notes of the trace involved.
-        graph: the dependency cycle with a reason on each edge, where there is one.
+        edges: the dependency cycle with a reason on each edge, where there is one: these alone, or the `graph` that was given.
         beside: those of the operations that explain it, and on which it does not rest.
         order: an order in which operations may have taken effect, up to one that fits nowhere: the last; empty where none is told.
     """
 
     kind: str
     story: tuple[str, ...]
-    operations: tuple[Operation, ...] = ()
-    history: History | None = None
-    facts: tuple[Note, ...] = ()
-    graph: nx.MultiDiGraph[Any] | None = None
-    beside: tuple[Operation, ...] = field(default=(), kw_only=True)
-    order: tuple[Operation, ...] = field(default=(), kw_only=True)
+    operations: tuple[Operation, ...]
+    history: History | None
+    facts: tuple[Note, ...]
+    edges: tuple[Edge, ...] | nx.MultiDiGraph[Any] | None
+    beside: tuple[Operation, ...]
+    order: tuple[Operation, ...]
+
+    def __init__(
+        self,
+        kind: str,
+        story: tuple[str, ...],
+        operations: tuple[Operation, ...] = (),
+        history: History | None = None,
+        facts: tuple[Note, ...] = (),
+        graph: nx.MultiDiGraph[Any] | None = None,
+        *,
+        beside: tuple[Operation, ...] = (),
+        order: tuple[Operation, ...] = (),
+        edges: tuple[Edge, ...] | None = None,
+    ) -> None:
+        told = (kind, story, operations, history, facts, edges if graph is None else graph, beside, order)
+        for name, value in zip(Anomaly.__slots__, told, strict=True):
+            object.__setattr__(self, name, value)
+
+    @property
+    def graph(self) -> nx.MultiDiGraph[Any] | None:
+        """The edges as a graph of networkx, which takes longer to import than most histories take to judge."""
+        return anomaly_graph(self.edges) if isinstance(self.edges, tuple) else self.edges
 
     def __str__(self) -> str:
         return "\n".join(self.story)
@@ -308,12 +331,14 @@ def _describe_anomaly(anomaly: Anomaly) -> dict[str, Any]:
 
 def _describe_graph(anomaly: Anomaly) -> list[list[Value]]:
     """The edges: from where, to where, and why; an operation is the index of its invocation, anything else a text."""
-    if anomaly.graph is None:
+    if anomaly.edges is None:
         return []
     known = {operation.invocation for operation in anomaly.operations}
 
     def told(vertex: Any) -> Value:
         return vertex if vertex in known or isinstance(vertex, str) else to_json(vertex)
 
-    edges = anomaly.graph.edges(data="reason", default="")
+    if isinstance(anomaly.edges, tuple):
+        return [[told(edge.before), told(edge.after), edge.reason] for edge in as_listed(anomaly.edges)]
+    edges = anomaly.edges.edges(data="reason", default="")
     return [[told(before), told(after), reason] for before, after, reason in edges]

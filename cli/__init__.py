@@ -5,94 +5,79 @@ Each command is a module of its own here. Whatever is heavy is imported inside o
 
 from __future__ import annotations
 
+import atexit
+import gc
 import io
 import os
 import sys
-import traceback
+from collections.abc import Iterator, Mapping
+from importlib import import_module
 from pathlib import Path
-from typing import Annotated, Final
+from typing import Final, cast
 
-import typer
+import click
 
 from ..histories.errors import UpheldError
 from ..histories.standard_output import standard_output
-from .check import check
-from .convert import convert
 from .epilogs import epilog
-from .examples import examples
-from .exhaust import exhaust
-from .explain import explain
-from .face import command, complain
-from .generate import generate
-from .listing import list_known
-from .live import live
-from .maelstrom import maelstrom
-from .node import node
-from .replay import replay
-from .report import report
-from .run import run
-from .runs import runs
-from .show import show
+from .face import Commands, command, complain, write
 from .signals import stopped_by_signals
-from .spec import spec
 from .status import Status
-from .stress import stress
-from .verify import verify
-
-app: Final = typer.Typer(
-    name="upheld",
-    no_args_is_help=True,
-    rich_markup_mode=None,
-    pretty_exceptions_enable=False,
-    context_settings={"help_option_names": ["-h", "--help"]},
-)
 
 BROKEN: Final = 70
 """The exit status when upheld itself has a bug (EX_SOFTWARE of sysexits.h): it must not look like a verdict."""
 
-for name, function in (
-    ("verify", verify),
-    ("run", run),
-    ("exhaust", exhaust),
-    ("replay", replay),
-    ("check", check),
-    ("stress", stress),
-    ("live", live),
-    ("maelstrom", maelstrom),
-    ("node", node),
-    ("show", show),
-    ("report", report),
-    ("list", list_known),
-    ("explain", explain),
-    ("runs", runs),
-    ("convert", convert),
-    ("generate", generate),
-    ("examples", examples),
-):
-    app.command(name, epilog=epilog(name))(command(function))
-app.add_typer(spec)
+NAMES: Final = (
+    "verify", "run", "exhaust", "replay", "check", "stress", "live", "maelstrom", "node", "show", "report", "list", "explain",
+    "runs", "convert", "generate", "examples", "spec",
+)  # fmt: skip
 
 
-def _version(*, wanted: bool) -> None:
-    if wanted:
+class _Loaded(Mapping[str, click.Command]):
+    """The commands; the module of one is imported when somebody asks for it."""
+
+    def __getitem__(self, name: str) -> click.Command:
+        if name not in NAMES:
+            raise KeyError(name)
+        module, function = ("listing", "list_known") if name == "list" else (name, name)
+        found = getattr(import_module(f".{module}", __name__), function)
+        return found if isinstance(found, click.Group) else command(name, found, epilog(name))
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(NAMES)
+
+    def __len__(self) -> int:
+        return len(NAMES)
+
+
+def _answer(context: click.Context, option: click.Parameter, is_wanted: object) -> None:
+    """Do what an option asks for that stands in the place of a command."""
+    if is_wanted and not context.resilient_parsing:
+        from .completion import install, script
         from .version import version
 
-        typer.echo(version())
-        raise typer.Exit
+        told = version() if option.name == "version" else (script if option.name == "show_completion" else install)(app)
+        write(f"{told}\n")
+        context.exit()
 
 
-@app.callback()
-def _upheld(
-    *,
-    version: Annotated[
-        bool,
-        typer.Option("--version", callback=_version, is_eager=True, help="The version, and the engine that serves."),
-    ] = False,
-) -> None:
-    """Does a distributed system do what it claims? Run it under faults, record what clients saw, judge the history.
+app: Final = Commands(
+    "upheld",
+    cast("dict[str, click.Command]", _Loaded()),  # none is added
+    help="""Does a distributed system do what it claims? Run it under faults, record what clients saw, judge the history.
 
     Exit status: 0 upheld, 1 refuted, 2 misuse, malformed input or unwritable output, 3 undecided, 130 interrupted.
-    """
+    """,
+    params=[
+        click.Option([name], is_flag=True, is_eager=True, expose_value=False, callback=_answer, help=told)
+        for name, told in {
+            "--version": "The version, and the engine that serves.",
+            "--install-completion": "Install completion for the current shell.",
+            "--show-completion": "Show completion for the current shell, to copy it or customize the installation.",
+        }.items()
+    ],
+    context_settings={"help_option_names": ["-h", "--help"]},
+)
 
 
 def main() -> None:
@@ -109,6 +94,7 @@ def main() -> None:
     if status == Status.INTERRUPTED and stopped.by:
         complain(f"stopped by {stopped.by.name}")
         status = 128 + stopped.by
+    atexit.register(gc.freeze)  # a process that ends need not collect its modules
     sys.exit(status)
 
 
@@ -116,10 +102,10 @@ def _run() -> int:
     """Run the command; answers the exit status, whatever happens."""
     try:
         try:
-            app(prog_name="upheld")
+            return _invoke()
         finally:
             with standard_output():
-                pass  # what typer has printed is written, or it is said here that it cannot be
+                pass  # what click has printed is written, or it is said here that it cannot be
     except SystemExit as end:
         return int(end.code or 0)
     except UpheldError as error:
@@ -131,7 +117,23 @@ def _run() -> int:
         complain(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))
         return Status.MISUSE
     except Exception:  # noqa: BLE001  # shown in full; status 1 would say 'refuted'
+        import traceback
+
         traceback.print_exc()
         complain("this is a bug of upheld, and no verdict")
         return BROKEN
-    return Status.UPHELD
+
+
+def _invoke() -> int:
+    if os.environ.get("_UPHELD_COMPLETE") == "complete_bash":
+        from .completion import for_bash
+
+        write(f"{for_bash(app)}\n")
+        return Status.UPHELD
+    try:
+        return int(app.main(prog_name="upheld", standalone_mode=False))
+    except click.ClickException as error:
+        error.show()
+        return Status.MISUSE
+    except click.Abort as error:  # click's word for an interrupt, and for an EOFError
+        raise (error.__cause__ or KeyboardInterrupt) from None

@@ -7,10 +7,9 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
 
-import typer
-
 from .face import Face, complain, one_of
 from .options import STORE, StoreOption, seconds, size
+from .parameters import Option
 
 if TYPE_CHECKING:
     from ..harness.campaigns.options import CampaignProgress, Options, Report
@@ -25,29 +24,29 @@ NAMED_MAX: Final = 3
 class CampaignOptions:
     """The options of both commands, as the command line gives them."""
 
-    jobs: Annotated[int | None, typer.Option("--jobs", "-j", min=1, help="Processes; by default one per core.")] = None
+    jobs: Annotated[int | None, Option("--jobs", "-j", min=1, help="Processes; by default one per core.")] = None
     engine: Annotated[
         str,
-        typer.Option("--engine", help="What does the work: local (processes), dask (a cluster) or inline (this one)."),
+        Option("--engine", help="What does the work: local (processes), dask (a cluster) or inline (this one)."),
     ] = "local"
     scheduler: Annotated[
         str | None,
-        typer.Option("--scheduler", metavar="ADDRESS", help="Of a dask cluster; without it one is started here."),
+        Option("--scheduler", metavar="ADDRESS", help="Of a dask cluster; without it one is started here."),
     ] = None
     memory: Annotated[
-        str, typer.Option("--memory", metavar="4G", help="What a process may hold; a seed that needs more is lost.")
+        str, Option("--memory", metavar="4G", help="What a process may hold; a seed that needs more is lost.")
     ] = "4G"
-    budget: Annotated[str | None, typer.Option(metavar="2m", help="Stop early after this time.")] = None
+    budget: Annotated[str | None, Option(metavar="2m", help="Stop early after this time.")] = None
     fences: Annotated[
         str,
-        typer.Option(
+        Option(
             "--fences",
             help="What becomes of a node that reads a clock or rolls dice of its own: strict (caught) or virtual "
             "(answered).",
         ),
     ] = "strict"
     details: Annotated[
-        bool, typer.Option("--details", help="Each claim with its evidence, and what the runs were worth.")
+        bool, Option("--details", help="Each claim with its evidence, and what the runs were worth.")
     ] = False
     store: StoreOption = STORE
 

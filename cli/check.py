@@ -7,8 +7,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any
 
-import typer
-
 from ..histories.errors import UpheldError, UsageError
 from .face import Face
 from .options import (
@@ -19,7 +17,9 @@ from .options import (
     seconds,
     size,
 )
+from .parameters import Argument, Option
 from .reading import Reading, files
+from .starting import start_quickly
 from .status import Status, gravest, status_of
 
 if TYPE_CHECKING:
@@ -30,22 +30,20 @@ if TYPE_CHECKING:
 
 def check(
     face: Face,
-    histories: Annotated[
-        list[str], typer.Argument(metavar="HISTORY", help="Files, directories, or - for standard input.")
-    ],
+    histories: Annotated[list[str], Argument(metavar="HISTORY", help="Files, directories, or - for standard input.")],
     *,
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
     condition: Annotated[
-        str | None, typer.Option(metavar="strict|durable|local", help="A variant of linearizability.")
+        str | None, Option(metavar="strict|durable|local", help="A variant of linearizability.")
     ] = None,
     reading: Reading,
-    steps: Annotated[int | None, typer.Option(min=1, metavar="N", help="Steps of a search, at most.")] = None,
-    memory: Annotated[str | None, typer.Option(metavar="4G", help="Memory of a search, at most.")] = None,
-    timeout: Annotated[str | None, typer.Option(metavar="S", help="Wall time for each history, at most.")] = None,
+    steps: Annotated[int | None, Option(min=1, metavar="N", help="Steps of a search, at most.")] = None,
+    memory: Annotated[str | None, Option(metavar="4G", help="Memory of a search, at most.")] = None,
+    timeout: Annotated[str | None, Option(metavar="S", help="Wall time for each history, at most.")] = None,
     excerpt: ExcerptOption = False,
     follow: Annotated[
-        bool, typer.Option("--follow", help="Read on as the file grows, until it is refuted or --timeout is over.")
+        bool, Option("--follow", help="Read on as the file grows, until it is refuted or --timeout is over.")
     ] = False,
 ) -> Status:
     """Judge recorded histories.
@@ -53,6 +51,7 @@ def check(
     With neither --model nor --consistency it says what it can tell, from the header of a history or from its actions:
     whether it is linearizable, and which consistency models it refutes and upholds. The exit status is about the former.
     """
+    start_quickly()
     from ..checkers.assessment import Question
 
     question = Question(
@@ -159,13 +158,13 @@ class _Session:
         """Say what came of all of them."""
         from ..checkers.verdict import worst
         from ..reports.story import conclusion
-        from ..reports.words import whole
+        from ..reports.words import Line, whole
 
         words = [worst(verdict["verdict"] for verdict in judged["verdicts"]) for judged in self.judged]
         if words or self.done != 1:
             self.face.show(lambda: conclusion(words, len(self.errors), interrupted=self.interrupted))
         if self.many and {"refuted", "undecided"} & set(words):
-            self.face.show(lambda: "`upheld check` with one of them tells more")
+            self.face.show(lambda: Line(("`upheld check` with one of them tells more", "")))
         elif words == ["refuted"] and self.judged[0]["path"] != "-":
             drawn = shlex.join(["upheld", "show", self.judged[0]["path"]])
             self.face.show(lambda: whole(f"see more: `{drawn}` draws it", "dim"))
@@ -178,24 +177,22 @@ class _Session:
 
 def _brief(path: str, answer: dict[str, Any]) -> RenderableType:
     """Of one history among many: the verdicts, each with the first sentence about it."""
-    from rich.console import Group
-
     from ..reports.story import told_briefly
+    from ..reports.words import Passage
 
-    return Group(*(told_briefly(path, verdict) for verdict in answer["verdicts"]))
+    return Passage(*(told_briefly(path, verdict) for verdict in answer["verdicts"]))
 
 
 def _story(path: str, answer: dict[str, Any]) -> RenderableType:
-    from rich.console import Group
-
     from ..reports.story import jepsen_said, standing, told
+    from ..reports.words import Passage
 
     verdicts, frontier = answer["verdicts"], answer["frontier"]
     asked = [verdict.get("consistency", "") for verdict in verdicts]
     beyond = standing(frontier, asked) if frontier else None
     shown = (_shown(verdict, verdicts[:place], asked) for place, verdict in enumerate(verdicts))
     beside = [jepsen_said(answer["jepsen"])] if answer["jepsen"] else []
-    return Group(*(told(path, verdict) for verdict in shown), *([beyond] if beyond else []), *beside)
+    return Passage(*(told(path, verdict) for verdict in shown), *([beyond] if beyond else []), *beside)
 
 
 def _shown(verdict: dict[str, Any], before: list[dict[str, Any]], asked: list[str]) -> dict[str, Any]:

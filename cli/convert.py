@@ -5,10 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated, Final
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face
+from .parameters import Argument, Option
 from .reading import Reading
 from .status import Status
 
@@ -25,11 +24,11 @@ BY_SUFFIX: Final = {
 
 def convert(
     face: Face,
-    source: Annotated[str, typer.Argument(metavar="HISTORY", help="A file, or - for standard input.")],
-    target: Annotated[str, typer.Argument(metavar="FILE", help="What to write; - for standard output.")],
+    source: Annotated[str, Argument(metavar="HISTORY", help="A file, or - for standard input.")],
+    target: Annotated[str, Argument(metavar="FILE", help="What to write; - for standard output.")],
     *,
     to: Annotated[
-        str | None, typer.Option("--to", metavar="F", help="The format to write; by default the name says.")
+        str | None, Option("--to", metavar="F", help="The format to write; by default the name says.")
     ] = None,
     reading: Reading,
 ) -> Status:

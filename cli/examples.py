@@ -6,16 +6,15 @@ import ast
 from pathlib import Path
 from typing import Annotated, Final
 
-import typer
-
 from .face import Face
+from .parameters import Argument
 from .status import Status
 
 SOURCE: Final = Path(__file__).parents[1] / "examples"
 
 
 def examples(
-    face: Face, folder: Annotated[Path, typer.Argument(metavar="[DIR]", help="Where to.")] = Path("examples")
+    face: Face, folder: Annotated[Path, Argument(metavar="[DIR]", help="Where to.")] = Path("examples")
 ) -> Status:
     """Write the examples of the documents into a folder.
 

@@ -5,12 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face
 from .listing import registry_of
 from .options import STORE, StoreOption, named, seconds
+from .parameters import Argument, Option
 from .specifications import bounds_of
 from .status import Status, status_of
 
@@ -25,29 +24,27 @@ if TYPE_CHECKING:
 def exhaust(
     face: Face,
     system: Annotated[
-        str | None, typer.Argument(autocompletion=named("systems"), help="A system, or the file that has it.")
+        str | None, Argument(autocompletion=named("systems"), help="A system, or the file that has it.")
     ] = None,
     *,
-    scope: Annotated[
-        str | None, typer.Option(metavar="NAME", help="One of the system's; by default its first.")
-    ] = None,
+    scope: Annotated[str | None, Option(metavar="NAME", help="One of the system's; by default its first.")] = None,
     bounds: Annotated[
         list[str] | None,
-        typer.Option(
+        Option(
             metavar="NAME=N,...", help="Of nodes, clients, operations, crashes, timers, messages, duplicates, terms."
         ),
     ] = None,
-    variant: Annotated[str, typer.Option(help="Which way to build it.")] = "reference",
+    variant: Annotated[str, Option(help="Which way to build it.")] = "reference",
     mutant: Annotated[
-        str | None, typer.Option(metavar="A+B", autocompletion=named("mutants"), help="What to break in it.")
+        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="What to break in it.")
     ] = None,
     claim: Annotated[
-        list[str] | None, typer.Option(autocompletion=named("claims"), help="Judge only this claim; may be repeated.")
+        list[str] | None, Option(autocompletion=named("claims"), help="Judge only this claim; may be repeated.")
     ] = None,
-    reduce: Annotated[bool, typer.Option(help="Leave out schedules that others stand for.")] = True,
-    states: Annotated[int, typer.Option(min=1, metavar="N", help="Give up after so many states.")] = 2_000_000,
-    timeout: Annotated[str | None, typer.Option(metavar="S", help="Give up after this wall time, such as 90s.")] = None,
-    renew: Annotated[bool, typer.Option("--renew", help="Compute the results anew that come with upheld.")] = False,
+    reduce: Annotated[bool, Option(help="Leave out schedules that others stand for.")] = True,
+    states: Annotated[int, Option(min=1, metavar="N", help="Give up after so many states.")] = 2_000_000,
+    timeout: Annotated[str | None, Option(metavar="S", help="Give up after this wall time, such as 90s.")] = None,
+    renew: Annotated[bool, Option("--renew", help="Compute the results anew that come with upheld.")] = False,
     store: StoreOption = STORE,
 ) -> Status:
     """Run a system in every schedule of a small scope.

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from typing import Annotated, Any, Final
 
-import typer
-
 from ..histories.errors import no_such
 from .face import Face
 from .listing import LISTS, cell
 from .options import named
+from .parameters import Argument
 from .status import Status
 
 ELSEWHERE: Final = ("claims", "mutants", "systems", "models", "faults", "profiles")
@@ -20,7 +19,7 @@ def explain(
     face: Face,
     name: Annotated[
         str,
-        typer.Argument(
+        Argument(
             autocompletion=named("consistency", "claims", "mutants", "systems", "models", "faults"),
             help="A consistency model, a kind of anomaly such as G-single, or whatever `upheld list` names.",
         ),

@@ -14,10 +14,11 @@ from functools import cached_property
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Concatenate, Final
 
-import typer
+import click
 
 from ..histories.errors import no_such
 from ..histories.standard_output import standard_output
+from .parameters import Option, for_click
 from .progress import ProgressLine
 from .status import Status
 
@@ -29,10 +30,10 @@ UNLIMITED: Final = 100_000
 """The width of what is no terminal: lines are never broken, so that they can be searched."""
 
 SHARED: Final[Mapping[str, Any]] = {
-    "json": Annotated[bool, typer.Option("--json", help="One JSON object on standard output, and nothing else.")],
-    "seed": Annotated[int | None, typer.Option("--seed", help="The first seed of whatever luck there is.", min=0)],
-    "quiet": Annotated[bool, typer.Option("--quiet", "-q", help="Say nothing; the exit status does.")],
-    "no_color": Annotated[bool, typer.Option("--no-color", help="Plain text, also on a terminal.")],
+    "json": Annotated[bool, Option("--json", help="One JSON object on standard output, and nothing else.")],
+    "seed": Annotated[int | None, Option("--seed", help="The first seed of whatever luck there is.", min=0)],
+    "quiet": Annotated[bool, Option("--quiet", "-q", help="Say nothing; the exit status does.")],
+    "no_color": Annotated[bool, Option("--no-color", help="Plain text, also on a terminal.")],
 }
 """The options that every command has."""
 
@@ -77,14 +78,23 @@ class Face:
         if self.json or self.quiet:
             return
         try:
-            with self._console.capture() as drawn:
-                self._console.print(draw(), soft_wrap=False, crop=False)
+            lines = self._lines(draw())
         except Exception as error:  # noqa: BLE001  # a verdict must not be lost because its picture is
             self.complain(f"this could not be shown ({type(error).__name__}: {error}); the verdict stands")
             return
         if self.line is not None:
             self.line.clear()
-        write("".join(f"{line.rstrip()}\n" for line in drawn.get().splitlines()))
+        write("".join(f"{line.rstrip()}\n" for line in lines))
+
+    def _lines(self, drawing: RenderableType) -> list[str]:
+        from ..reports.words import Prose
+
+        is_styled = sys.stdout.isatty() or not os.environ.keys().isdisjoint(("FORCE_COLOR", "TTY_COMPATIBLE"))
+        if isinstance(drawing, Prose) and not is_styled:
+            return list(drawing.unbroken())
+        with self._console.capture() as drawn:
+            self._console.print(drawing, soft_wrap=False, crop=False)
+        return drawn.get().splitlines()
 
     def complain(self, message: str) -> None:
         """One message on standard error."""
@@ -128,21 +138,28 @@ def complain(message: str) -> None:
         sys.stderr.write(f"upheld: {message}\n")
 
 
-def command(function: Callable[Concatenate[Face, ...], Status]) -> Callable[..., None]:
-    """A function from a `Face` and its own options to a status, as typer wants it: with the shared options, exiting.
+class Commands(click.Group):
+    """Commands that are listed in the order in which they were given."""
+
+    def list_commands(self, ctx: click.Context) -> list[str]:  # noqa: ARG002  # as click calls it
+        """Their names."""
+        return list(self.commands)
+
+
+def command(name: str, function: Callable[Concatenate[Face, ...], Status], epilog: str | None = None) -> click.Command:
+    """A function from a `Face` and its own options to a status, as a command: with the shared options.
 
     A parameter that is a record of options (a data class) stands for all of its fields.
     """
 
-    def run(*, json: bool, seed: int | None, quiet: bool, no_color: bool, **options: Any) -> None:
+    def run(*, json: bool, seed: int | None, quiet: bool, no_color: bool, **options: Any) -> Status:
         face = Face(json=json, quiet=quiet, color=not no_color and not os.environ.get("NO_COLOR"), seed=seed)
-        for name, record in records.items():
-            options[name] = record(**{each.name: options.pop(each.name) for each in fields(record)})
+        for parameter, record in records.items():
+            options[parameter] = record(**{each.name: options.pop(each.name) for each in fields(record)})
         try:
-            status = function(face, **options)
+            return function(face, **options)
         except KeyboardInterrupt:
-            status = Status.INTERRUPTED
-        raise typer.Exit(status)
+            return Status.INTERRUPTED
 
     told = list(inspect.signature(function, eval_str=True).parameters.values())[1:]
     records: dict[str, Any] = {each.name: each.annotation for each in told if is_dataclass(each.annotation)}
@@ -158,11 +175,8 @@ def command(function: Callable[Concatenate[Face, ...], Status]) -> Callable[...,
         inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=defaults[name], annotation=annotation)
         for name, annotation in SHARED.items()
     ]
-    run.__doc__, run.__name__ = function.__doc__, function.__name__
-    keyword_only = [parameter.replace(kind=inspect.Parameter.KEYWORD_ONLY) for parameter in own]
-    run.__signature__ = inspect.Signature(keyword_only + shared)  # type: ignore[attr-defined]  # as PEP 362 allows
-    run.__annotations__ = {}
-    return run
+    parameters = [for_click(each) for each in (*own, *shared)]
+    return click.Command(name, callback=run, params=parameters, help=function.__doc__, epilog=epilog)
 
 
 def one_of(option: str, value: str, known: Mapping[str, Any] | tuple[str, ...]) -> str:

@@ -4,39 +4,38 @@ from __future__ import annotations
 
 from typing import Annotated
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face
 from .options import named
+from .parameters import Argument, Option
 from .status import Status
 
 
 def generate(
     face: Face,
     target: Annotated[
-        str, typer.Argument(metavar="FILE", help="What to write, compressed for .gz and .zst; - for standard output.")
+        str, Argument(metavar="FILE", help="What to write, compressed for .gz and .zst; - for standard output.")
     ] = "-",
     *,
     model: Annotated[
         str,
-        typer.Option("--model", metavar="M", autocompletion=named("models"), help="Whose objects the processes use."),
+        Option("--model", metavar="M", autocompletion=named("models"), help="Whose objects the processes use."),
     ] = "register",
-    operations: Annotated[int, typer.Option(min=1, metavar="N", help="How many.")] = 1000,
-    processes: Annotated[int, typer.Option(min=1, metavar="N", help="How many clients there are at a time.")] = 5,
+    operations: Annotated[int, Option(min=1, metavar="N", help="How many.")] = 1000,
+    processes: Annotated[int, Option(min=1, metavar="N", help="How many clients there are at a time.")] = 5,
     keys: Annotated[
-        int | None, typer.Option(min=1, metavar="N", help="How many objects; one, if the anomaly needs no more.")
+        int | None, Option(min=1, metavar="N", help="How many objects; one, if the anomaly needs no more.")
     ] = None,
     values: Annotated[
         int | None,
-        typer.Option(min=1, metavar="N", help="How many different values; by default each write has its own."),
+        Option(min=1, metavar="N", help="How many different values; by default each write has its own."),
     ] = None,
     pending: Annotated[
-        float, typer.Option(min=0, max=1, metavar="SHARE", help="Of operations whose outcome nobody knows.")
+        float, Option(min=0, max=1, metavar="SHARE", help="Of operations whose outcome nobody knows.")
     ] = 0.0,
-    failing: Annotated[float, typer.Option(min=0, max=1, metavar="SHARE", help="Of operations that fail.")] = 0.0,
+    failing: Annotated[float, Option(min=0, max=1, metavar="SHARE", help="Of operations that fail.")] = 0.0,
     anomaly: Annotated[
-        str, typer.Option("--anomaly", metavar="A", help="What to plant in the middle, such as stale-read.")
+        str, Option("--anomaly", metavar="A", help="What to plant in the middle, such as stale-read.")
     ] = "",
 ) -> Status:
     """Make a history to order, right or wrong in one way.

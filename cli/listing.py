@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, Final, TypeAlias
 
-import typer
-
 from .face import Face, complain, one_of
+from .parameters import Argument, Option
 from .status import Status
 
 if TYPE_CHECKING:
@@ -26,20 +25,18 @@ def list_known(
     face: Face,
     what: Annotated[
         str,
-        typer.Argument(
+        Argument(
             autocompletion=lists,
             help="systems, claims, models, consistency, faults, profiles, workloads, mutants or formats.",
         ),
     ],
     modules: Annotated[
         list[str] | None,
-        typer.Argument(
-            metavar="[SYSTEM | MODULE]...", help="Only what belongs to these systems; plug-ins to look into."
-        ),
+        Argument(metavar="[SYSTEM | MODULE]...", help="Only what belongs to these systems; plug-ins to look into."),
     ] = None,
     *,
-    matrix: Annotated[bool, typer.Option("--matrix", help="With mutants: which claims refute each of them.")] = False,
-    details: Annotated[bool, typer.Option("--details", help="Everything, however long it is.")] = False,
+    matrix: Annotated[bool, Option("--matrix", help="With mutants: which claims refute each of them.")] = False,
+    details: Annotated[bool, Option("--details", help="Everything, however long it is.")] = False,
 ) -> Status:
     """List what there is; a list that is longer than a page in short.
 

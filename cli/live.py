@@ -11,11 +11,10 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face
 from .options import STORE, StoreOption
+from .parameters import Option
 from .status import Status, status_of
 
 if TYPE_CHECKING:
@@ -32,45 +31,45 @@ class ClusterOptions:
     """How servers and clients are started."""
 
     start: Annotated[
-        str, typer.Option(metavar="COMMAND", help="Starts one node; with {node}, {port}, {peers}, {folder}, ...")
+        str, Option(metavar="COMMAND", help="Starts one node; with {node}, {port}, {peers}, {folder}, ...")
     ]
-    client: Annotated[str, typer.Option(metavar="F", help="Performs one operation: file.py:ask(call, server).")]
-    nodes: Annotated[int, typer.Option(min=1, help="How many servers.")] = 3
-    ready: Annotated[str | None, typer.Option(metavar="F", help="Whether one is up: file.py:ready(server).")] = None
-    leader: Annotated[str | None, typer.Option(metavar="F", help="Whether one leads: file.py:leads(server).")] = None
+    client: Annotated[str, Option(metavar="F", help="Performs one operation: file.py:ask(call, server).")]
+    nodes: Annotated[int, Option(min=1, help="How many servers.")] = 3
+    ready: Annotated[str | None, Option(metavar="F", help="Whether one is up: file.py:ready(server).")] = None
+    leader: Annotated[str | None, Option(metavar="F", help="Whether one leads: file.py:leads(server).")] = None
     definite: Annotated[
-        list[str] | None, typer.Option(metavar="E", help="An exception that means 'not done': file.py:Refused.")
+        list[str] | None, Option(metavar="E", help="An exception that means 'not done': file.py:Refused.")
     ] = None
-    user: Annotated[str | None, typer.Option(metavar="NAME", help="As whom servers run, where you are root.")] = None
-    startup: Annotated[float, typer.Option(metavar="S", help="Seconds until all must answer.")] = 30
-    grace: Annotated[float, typer.Option(metavar="S", help="Seconds from SIGTERM to SIGKILL.")] = 2
+    user: Annotated[str | None, Option(metavar="NAME", help="As whom servers run, where you are root.")] = None
+    startup: Annotated[float, Option(metavar="S", help="Seconds until all must answer.")] = 30
+    grace: Annotated[float, Option(metavar="S", help="Seconds from SIGTERM to SIGKILL.")] = 2
 
 
 def live(
     face: Face,
     servers: ClusterOptions,
     *,
-    model: Annotated[str, typer.Option("--model", metavar="M", help="What they should be; or file.py:Model.")] = "kv",
+    model: Annotated[str, Option("--model", metavar="M", help="What they should be; or file.py:Model.")] = "kv",
     actions: Annotated[
-        str | None, typer.Option(metavar="A,B", help="Those of the model that the client knows; by default all.")
+        str | None, Option(metavar="A,B", help="Those of the model that the client knows; by default all.")
     ] = None,
-    draw: Annotated[str | None, typer.Option(metavar="F", help="Your operations: file.py:draw(dice, number).")] = None,
-    consistency: Annotated[str | None, typer.Option(metavar="C", help="What is to hold, if not linearizable.")] = None,
+    draw: Annotated[str | None, Option(metavar="F", help="Your operations: file.py:draw(dice, number).")] = None,
+    consistency: Annotated[str | None, Option(metavar="C", help="What is to hold, if not linearizable.")] = None,
     faults: Annotated[
         str,
-        typer.Option(
+        Option(
             metavar="A,B",
             help="Of pause, kill, restart, stop-all, partition, one-way, hold, slow, delay, reset, loss, clock-offset, "
             "clock-step, power-loss; or calm.",
         ),
     ] = "pause,kill,partition",
-    seconds: Annotated[float, typer.Option(metavar="S", help="How long clients and faults go on.")] = 20,
-    interval: Annotated[float, typer.Option(metavar="S", help="Seconds from one fault to the next.")] = 4,
-    clients: Annotated[int | None, typer.Option(min=1, help="How many; by default two for each node.")] = None,
-    rate: Annotated[float, typer.Option(metavar="N", help="Operations a second, in all.")] = 100,
-    timeout: Annotated[float, typer.Option(metavar="S", help="Seconds until an operation is given up.")] = 1,
-    settle: Annotated[float, typer.Option(metavar="S", help="Seconds from the heal to the final reads.")] = 1,
-    recovery: Annotated[float, typer.Option(metavar="S", help="For how many seconds those may fail.")] = 15,
+    seconds: Annotated[float, Option(metavar="S", help="How long clients and faults go on.")] = 20,
+    interval: Annotated[float, Option(metavar="S", help="Seconds from one fault to the next.")] = 4,
+    clients: Annotated[int | None, Option(min=1, help="How many; by default two for each node.")] = None,
+    rate: Annotated[float, Option(metavar="N", help="Operations a second, in all.")] = 100,
+    timeout: Annotated[float, Option(metavar="S", help="Seconds until an operation is given up.")] = 1,
+    settle: Annotated[float, Option(metavar="S", help="Seconds from the heal to the final reads.")] = 1,
+    recovery: Annotated[float, Option(metavar="S", help="For how many seconds those may fail.")] = 15,
     store: StoreOption = STORE,
 ) -> Status:
     """Start real servers, hurt them, and judge what clients saw.

@@ -10,11 +10,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, cast, get_args
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face, one_of
 from .options import STORE, StoreOption
+from .parameters import Argument, Option
 from .status import Status, status_of
 
 if TYPE_CHECKING:
@@ -26,39 +25,37 @@ if TYPE_CHECKING:
 class MaelstromOptions:
     """What is run."""
 
-    bin: Annotated[str, typer.Option("--bin", metavar="COMMAND", help="The node: a file, or a command in quotes.")]
+    bin: Annotated[str, Option("--bin", metavar="COMMAND", help="The node: a file, or a command in quotes.")]
     workload: Annotated[
         str,
-        typer.Option(
+        Option(
             "--workload",
             "-w",
             metavar="W",
             help="echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append, txn-rw-register or kafka.",
         ),
     ] = "lin-kv"
-    node_count: Annotated[int, typer.Option(min=1, metavar="N", help="How many nodes: n0, n1, ...")] = 5
-    time_limit: Annotated[float, typer.Option(min=0.001, metavar="S", help="For how long clients ask.")] = 60
-    rate: Annotated[float, typer.Option(min=0, metavar="R", help="Requests a second, of all clients together.")] = 5
-    concurrency: Annotated[str, typer.Option(metavar="N", help="How many clients; 2n is two for each node.")] = "1n"
-    nemesis: Annotated[str, typer.Option(metavar="FAULTS", help="partition, kill, pause, wipe; joined by commas.")] = ""
-    nemesis_interval: Annotated[float, typer.Option(min=0.001, metavar="S", help="How long a fault lasts, about.")] = 10
-    latency: Annotated[float, typer.Option(min=0, metavar="MS", help="Mean delay between nodes.")] = 0
-    latency_dist: Annotated[str, typer.Option(metavar="D", help="constant, uniform or exponential.")] = "constant"
-    topology: Annotated[str, typer.Option(metavar="T", help="grid, line, total, tree2, tree3 or tree4.")] = "grid"
-    availability: Annotated[str, typer.Option(metavar="A", help="The share that has to end ok, or total.")] = "0"
-    consistency_models: Annotated[str, typer.Option(metavar="M", help="By Elle's names or ours; joined by commas.")] = (
-        ""
-    )
-    key_count: Annotated[int, typer.Option(min=1, metavar="N", help="Keys in use at a time.")] = 3
-    max_txn_length: Annotated[int, typer.Option(min=1, metavar="N", help="Steps of a transaction.")] = 4
-    max_writes_per_key: Annotated[int, typer.Option(min=1, metavar="N", help="Then another key is used.")] = 16
-    recovery: Annotated[float, typer.Option(min=0, metavar="S", help="The rest before final reads.")] = 10
+    node_count: Annotated[int, Option(min=1, metavar="N", help="How many nodes: n0, n1, ...")] = 5
+    time_limit: Annotated[float, Option(min=0.001, metavar="S", help="For how long clients ask.")] = 60
+    rate: Annotated[float, Option(min=0, metavar="R", help="Requests a second, of all clients together.")] = 5
+    concurrency: Annotated[str, Option(metavar="N", help="How many clients; 2n is two for each node.")] = "1n"
+    nemesis: Annotated[str, Option(metavar="FAULTS", help="partition, kill, pause, wipe; joined by commas.")] = ""
+    nemesis_interval: Annotated[float, Option(min=0.001, metavar="S", help="How long a fault lasts, about.")] = 10
+    latency: Annotated[float, Option(min=0, metavar="MS", help="Mean delay between nodes.")] = 0
+    latency_dist: Annotated[str, Option(metavar="D", help="constant, uniform or exponential.")] = "constant"
+    topology: Annotated[str, Option(metavar="T", help="grid, line, total, tree2, tree3 or tree4.")] = "grid"
+    availability: Annotated[str, Option(metavar="A", help="The share that has to end ok, or total.")] = "0"
+    consistency_models: Annotated[str, Option(metavar="M", help="By Elle's names or ours; joined by commas.")] = ""
+    key_count: Annotated[int, Option(min=1, metavar="N", help="Keys in use at a time.")] = 3
+    max_txn_length: Annotated[int, Option(min=1, metavar="N", help="Steps of a transaction.")] = 4
+    max_writes_per_key: Annotated[int, Option(min=1, metavar="N", help="Then another key is used.")] = 16
+    recovery: Annotated[float, Option(min=0, metavar="S", help="The rest before final reads.")] = 10
     client_timeout: Annotated[
         float | None,
-        typer.Option(min=0.001, metavar="S", help="By default 5; less for lin-kv, and between quick kills."),
+        Option(min=0.001, metavar="S", help="By default 5; less for lin-kv, and between quick kills."),
     ] = None
-    patience: Annotated[float, typer.Option(min=0.001, metavar="S", help="Real time for a start, or one input.")] = 30
-    events_max: Annotated[int, typer.Option(min=1, metavar="N", help="Then a run is cut off.")] = 5_000_000
+    patience: Annotated[float, Option(min=0.001, metavar="S", help="Real time for a start, or one input.")] = 30
+    events_max: Annotated[int, Option(min=1, metavar="N", help="Then a run is cut off.")] = 5_000_000
 
     def setup(self, arguments: list[str]) -> Setup:
         """What they say.
@@ -130,14 +127,12 @@ def nanoseconds(option: str, seconds: float) -> int:
 
 def maelstrom(
     face: Face,
-    arguments: Annotated[
-        list[str] | None, typer.Argument(metavar="[test] [-- ARGUMENT...]", help="For the node.")
-    ] = None,
+    arguments: Annotated[list[str] | None, Argument(metavar="[test] [-- ARGUMENT...]", help="For the node.")] = None,
     *,
     options: MaelstromOptions,
-    test_count: Annotated[int, typer.Option(min=1, metavar="N", help="Seeds to try, until one fails.")] = 1,
-    time: Annotated[str, typer.Option(metavar="WAY", help="How it passes: says, preload, kernel or real.")] = "auto",
-    shrink_starts: Annotated[int, typer.Option(min=0, metavar="N", help="Processes that shrinking may start.")] = 300,
+    test_count: Annotated[int, Option(min=1, metavar="N", help="Seeds to try, until one fails.")] = 1,
+    time: Annotated[str, Option(metavar="WAY", help="How it passes: says, preload, kernel or real.")] = "auto",
+    shrink_starts: Annotated[int, Option(min=0, metavar="N", help="Processes that shrinking may start.")] = 300,
     store: StoreOption = STORE,
 ) -> Status:
     """Test a program that speaks Maelstrom's protocol.

@@ -10,30 +10,29 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
 
-import typer
-
 from ..histories.errors import UsageError, no_such
 from .face import Face, write
 from .listing import registry_of
 from .maelstrom import nanoseconds
+from .parameters import Argument, Option
 from .status import Status
 
 
 def node(
     face: Face,
-    system: Annotated[str, typer.Argument(metavar="SYSTEM", help="Its name, or the file that has it.")],
+    system: Annotated[str, Argument(metavar="SYSTEM", help="Its name, or the file that has it.")],
     *,
-    variant: Annotated[str, typer.Option(metavar="V", help="Which way to build it.")] = "reference",
-    mutant: Annotated[str, typer.Option(metavar="M", help="What to break; several are joined by +.")] = "",
+    variant: Annotated[str, Option(metavar="V", help="Which way to build it.")] = "reference",
+    mutant: Annotated[str, Option(metavar="M", help="What to break; several are joined by +.")] = "",
     setting: Annotated[
-        list[str] | None, typer.Option(metavar="NAME=VALUE", help="A parameter of the system; may be repeated.")
+        list[str] | None, Option(metavar="NAME=VALUE", help="A parameter of the system; may be repeated.")
     ] = None,
     disk: Annotated[
         Path | None,
-        typer.Option(metavar="FOLDER", envvar="UPHELD_DISK", help="Where it keeps what it syncs; else nowhere."),
+        Option(metavar="FOLDER", envvar="UPHELD_DISK", help="Where it keeps what it syncs; else nowhere."),
     ] = None,
     timeout: Annotated[
-        float, typer.Option(min=0.001, metavar="S", help="After this a request is answered with error 0.")
+        float, Option(min=0.001, metavar="S", help="After this a request is answered with error 0.")
     ] = 5,
 ) -> Status:
     """Be a node for Maelstrom, on standard input and output.

@@ -10,10 +10,9 @@ from io import StringIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import one_of
+from .parameters import Option
 
 if TYPE_CHECKING:
     from ..histories.values import Value
@@ -33,18 +32,16 @@ def named(*lists: str) -> Callable[[str], list[str]]:
     return complete
 
 
-StoreOption = Annotated[
-    Path, typer.Option("--store", envvar="UPHELD_STORE", metavar="DIR", help="Where runs are kept.")
-]
+StoreOption = Annotated[Path, Option("--store", envvar="UPHELD_STORE", metavar="DIR", help="Where runs are kept.")]
 ModelOption = Annotated[
     str | None,
-    typer.Option(
+    Option(
         "--model", metavar="M", autocompletion=named("models"), help="What a history is about; `upheld list models`."
     ),
 ]
 ConsistencyOption = Annotated[
     str | None,
-    typer.Option(
+    Option(
         "--consistency",
         metavar="C,...",
         autocompletion=named("consistency"),
@@ -53,7 +50,7 @@ ConsistencyOption = Annotated[
 ]
 ExcerptOption = Annotated[
     bool,
-    typer.Option(
+    Option(
         "--excerpt", help="The history is a part of a longer one: what nobody in it wrote, somebody outside may have."
     ),
 ]

@@ -7,11 +7,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import one_of
 from .options import json_value, named, nanoseconds
+from .parameters import Option
 
 if TYPE_CHECKING:
     from ..checkers.reads_from.traced import Outside
@@ -28,32 +27,32 @@ class Reading:
 
     format: Annotated[
         str | None,
-        typer.Option(
+        Option(
             "--format",
             metavar="F",
             autocompletion=named("formats"),
             help="The format of the input; recognised by content by default.",
         ),
     ] = None
-    lenient: Annotated[bool, typer.Option("--lenient", help="Leave torn or broken lines out, and say so.")] = False
+    lenient: Annotated[bool, Option("--lenient", help="Leave torn or broken lines out, and say so.")] = False
     initial: Annotated[
         str | None,
-        typer.Option(
+        Option(
             "--initial",
             metavar="JSON",
             help="What every cell holds at first; absent by default; unknown: nobody knows.",
         ),
     ] = None
     failed_cas: Annotated[
-        str, typer.Option("--failed-cas", help="drop: a failed cas says nothing; observe: it saw another value.")
+        str, Option("--failed-cas", help="drop: a failed cas says nothing; observe: it saw another value.")
     ] = "drop"
     nil_read: Annotated[
         str,
-        typer.Option("--nil-read", help="absent: an ok read of null observed absence; unknown: it observed nothing."),
+        Option("--nil-read", help="absent: an ok read of null observed absence; unknown: it observed nothing."),
     ] = "absent"
     columns: Annotated[
         str | None,
-        typer.Option(
+        Option(
             "--columns",
             metavar="process=NAME,...",
             help="What the columns of a table are called, where they have no usual names.",
@@ -61,15 +60,15 @@ class Reading:
     ] = None
     encoding: Annotated[
         str | None,
-        typer.Option("--encoding", metavar="E", help="Of a file in an old code page, such as cp1252 or shift_jis."),
+        Option("--encoding", metavar="E", help="Of a file in an old code page, such as cp1252 or shift_jis."),
     ] = None
     dates: Annotated[
         str | None,
-        typer.Option("--dates", metavar="day|month", help="What comes first in dates such as 1/3/2026."),
+        Option("--dates", metavar="day|month", help="What comes first in dates such as 1/3/2026."),
     ] = None
     order: Annotated[
         str | None,
-        typer.Option(
+        Option(
             "--order",
             metavar="time|lines",
             help="What tells which event came first: time (for joined logs of several clients) or lines.",
@@ -77,7 +76,7 @@ class Reading:
     ] = None
     clock_error: Annotated[
         str | None,
-        typer.Option("--clock-error", metavar="5ms", help="How far the clocks that told the times may be apart."),
+        Option("--clock-error", metavar="5ms", help="How far the clocks that told the times may be apart."),
     ] = None
 
     def __post_init__(self) -> None:

@@ -5,13 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-import typer
-
 from .face import Face
 from .listing import registry_of
 from .live import LIVE, replay_live
 from .maelstrom import replay_program
 from .options import STORE, StoreOption
+from .parameters import Argument
 from .status import Status, gravest, status_of
 from .stress import stress
 
@@ -27,11 +26,11 @@ if TYPE_CHECKING:
 def replay(
     face: Face,
     plan: Annotated[
-        Path, typer.Argument(metavar="PLAN | RUN", help="The plan.json of a run, or stress.json; or the run's name.")
+        Path, Argument(metavar="PLAN | RUN", help="The plan.json of a run, or stress.json; or the run's name.")
     ],
     modules: Annotated[
         list[str] | None,
-        typer.Argument(metavar="[MODULE]...", help="Where its system is found; by default where it was."),
+        Argument(metavar="[MODULE]...", help="Where its system is found; by default where it was."),
     ] = None,
     *,
     store: StoreOption = STORE,

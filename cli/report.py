@@ -5,8 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-import typer
-
 from .face import Face
 from .options import (
     STORE,
@@ -15,6 +13,7 @@ from .options import (
     StoreOption,
     known_model,
 )
+from .parameters import Argument, Option
 from .reading import Reading
 from .show import find
 from .status import Status
@@ -23,12 +22,12 @@ from .status import Status
 def report(
     face: Face,
     subjects: Annotated[
-        list[str], typer.Argument(metavar="RUN-or-HISTORY", help="Files, runs' folders or names, or latest.")
+        list[str], Argument(metavar="RUN-or-HISTORY", help="Files, runs' folders or names, or latest.")
     ],
     *,
     output: Annotated[
         Path | None,
-        typer.Option(
+        Option(
             "--output", "-o", metavar="FILE", help="By default report.html: in the folder of a run, else in this one."
         ),
     ] = None,

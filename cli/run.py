@@ -5,12 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-import typer
-
 from .campaigns import CampaignOptions
 from .face import Face, one_of
 from .listing import registry_of
 from .options import named
+from .parameters import Argument, Option
 from .status import Status, gravest, status_of
 
 
@@ -18,38 +17,38 @@ def run(
     face: Face,
     system: Annotated[
         str,
-        typer.Argument(autocompletion=named("systems"), help="What to run; `upheld list systems` says what there is."),
+        Argument(autocompletion=named("systems"), help="What to run; `upheld list systems` says what there is."),
     ],
     *,
-    variant: Annotated[str, typer.Option(help="Which way to build it.")] = "reference",
+    variant: Annotated[str, Option(help="Which way to build it.")] = "reference",
     mutant: Annotated[
-        str | None, typer.Option(metavar="A+B", autocompletion=named("mutants"), help="What to break in it.")
+        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="What to break in it.")
     ] = None,
-    workload: Annotated[str | None, typer.Option(help="The only workload; by default those of its claims.")] = None,
+    workload: Annotated[str | None, Option(help="The only workload; by default those of its claims.")] = None,
     faults: Annotated[
         str | None,
-        typer.Option(autocompletion=named("profiles", "faults"), help="A profile, or kinds of fault joined by commas."),
+        Option(autocompletion=named("profiles", "faults"), help="A profile, or kinds of fault joined by commas."),
     ] = None,
-    nodes: Annotated[int | None, typer.Option(min=1, help="How many nodes; drawn by default.")] = None,
+    nodes: Annotated[int | None, Option(min=1, help="How many nodes; drawn by default.")] = None,
     claim: Annotated[
-        list[str] | None, typer.Option(autocompletion=named("claims"), help="Judge only this claim; may be repeated.")
+        list[str] | None, Option(autocompletion=named("claims"), help="Judge only this claim; may be repeated.")
     ] = None,
-    runs: Annotated[int, typer.Option(min=1, help="Runs at most.")] = 1000,
-    keep_going: Annotated[bool, typer.Option("--keep-going", "-k", help="Judge every seed, whatever fails.")] = False,
+    runs: Annotated[int, Option(min=1, help="Runs at most.")] = 1000,
+    keep_going: Annotated[bool, Option("--keep-going", "-k", help="Judge every seed, whatever fails.")] = False,
     results: Annotated[
         Path | None,
-        typer.Option(metavar="FILE", help="With --keep-going: what came of each seed; gone on with if it is there."),
+        Option(metavar="FILE", help="With --keep-going: what came of each seed; gone on with if it is there."),
     ] = None,
-    shrink: Annotated[bool, typer.Option(help="With --keep-going: make the first of each failure minimal.")] = True,
+    shrink: Annotated[bool, Option(help="With --keep-going: make the first of each failure minimal.")] = True,
     require_share: Annotated[
         float,
-        typer.Option(
+        Option(
             min=0.0, max=1.0, metavar="0.8", help="With --keep-going: the share of runs that have to prove something."
         ),
     ] = 0.0,
-    beyond_budget: Annotated[bool, typer.Option(help="Leave the fault budget that it declares.")] = False,
+    beyond_budget: Annotated[bool, Option(help="Leave the fault budget that it declares.")] = False,
     guide: Annotated[
-        str | None, typer.Option(metavar="spec", help="Vary plans that reach new states of the specification.")
+        str | None, Option(metavar="spec", help="Vary plans that reach new states of the specification.")
     ] = None,
     options: CampaignOptions,
 ) -> Status:

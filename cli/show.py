@@ -5,8 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face
 from .options import (
@@ -17,6 +15,7 @@ from .options import (
     seconds,
     times,
 )
+from .parameters import Argument, Option
 from .reading import Reading
 from .status import Status
 
@@ -30,22 +29,20 @@ if TYPE_CHECKING:
 
 def show(
     face: Face,
-    subject: Annotated[
-        str, typer.Argument(metavar="RUN-or-HISTORY", help="A file, a run's folder or name, or latest.")
-    ],
+    subject: Annotated[str, Argument(metavar="RUN-or-HISTORY", help="A file, a run's folder or name, or latest.")],
     *,
-    process: Annotated[list[str] | None, typer.Option(help="Only this process or session; may be repeated.")] = None,
-    key: Annotated[str | None, typer.Option(help="Only operations on this key.")] = None,
-    node: Annotated[list[str] | None, typer.Option(help="Only what this node answered; may be repeated.")] = None,
+    process: Annotated[list[str] | None, Option(help="Only this process or session; may be repeated.")] = None,
+    key: Annotated[str | None, Option(help="Only operations on this key.")] = None,
+    node: Annotated[list[str] | None, Option(help="Only what this node answered; may be repeated.")] = None,
     time: Annotated[
         str | None,
-        typer.Option(metavar="FROM..TO", help="Only between these times, such as 80ms..1.5s, 2s.. or ..90ms."),
+        Option(metavar="FROM..TO", help="Only between these times, such as 80ms..1.5s, 2s.. or ..90ms."),
     ] = None,
-    around: Annotated[int | None, typer.Option(min=0, metavar="N", help="Only what is near event N.")] = None,
-    all: Annotated[bool, typer.Option("--all", help="Everything, however long the history is.")] = False,
+    around: Annotated[int | None, Option(min=0, metavar="N", help="Only what is near event N.")] = None,
+    all: Annotated[bool, Option("--all", help="Everything, however long the history is.")] = False,
     model: ModelOption = None,
     timeout: Annotated[
-        str, typer.Option(metavar="S", help="Wall time for judging a history; the picture comes in any case.")
+        str, Option(metavar="S", help="Wall time for judging a history; the picture comes in any case.")
     ] = "10s",
     reading: Reading,
     store: StoreOption = STORE,

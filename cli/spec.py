@@ -5,11 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
-import typer
-
 from .epilogs import epilog
-from .face import Face, command
+from .face import Commands, Face, command
 from .options import nanoseconds, seconds
+from .parameters import Argument, Option
 from .specifications import blamed, bounds_of, map_of, specification_of
 from .status import Status, gravest, status_of
 
@@ -18,10 +17,8 @@ if TYPE_CHECKING:
 
     from ..checkers.exploration.check import SpecAnswer
 
-spec: Final = typer.Typer(
+spec: Final = Commands(
     name="spec",
-    no_args_is_help=True,
-    rich_markup_mode=None,
     help="Specify a protocol, and visit all of its states.",
     epilog=epilog("spec"),
 )
@@ -36,15 +33,15 @@ def protocols(incomplete: str) -> list[str]:
 
 ProtocolArgument = Annotated[
     str,
-    typer.Argument(
+    Argument(
         metavar="PROTOCOL", autocompletion=protocols, help="A name of `upheld spec list`, or a file that exports SPEC."
     ),
 ]
 BoundsOption = Annotated[
     list[str] | None,
-    typer.Option("--bounds", metavar="NAME=N,...", help="How far to go; `upheld spec show` names what can be bounded."),
+    Option("--bounds", metavar="NAME=N,...", help="How far to go; `upheld spec show` names what can be bounded."),
 ]
-VariantOption = Annotated[str, typer.Option("--variant", metavar="V", help="One that is broken on purpose.")]
+VariantOption = Annotated[str, Option("--variant", metavar="V", help="One that is broken on purpose.")]
 
 
 def list_protocols(face: Face) -> Status:
@@ -82,19 +79,17 @@ def explore(
     *,
     bounds: BoundsOption = None,
     variant: VariantOption = "",
-    liveness: Annotated[bool, typer.Option("--liveness", help="Also whether what must come true does.")] = False,
+    liveness: Annotated[bool, Option("--liveness", help="Also whether what must come true does.")] = False,
     refinement: Annotated[
-        bool, typer.Option("--refinement", help="Also whether a simpler protocol could do the same.")
+        bool, Option("--refinement", help="Also whether a simpler protocol could do the same.")
     ] = False,
-    symmetry: Annotated[
-        bool, typer.Option("--symmetry", help="Take states for one that differ in names alone.")
-    ] = False,
-    lean: Annotated[bool, typer.Option("--lean", help="Keep 64 bits of each state, for more of them.")] = False,
-    jobs: Annotated[int, typer.Option("--jobs", "-j", min=1, metavar="N", help="Processes that share the work.")] = 1,
-    states: Annotated[int, typer.Option(min=1, metavar="N", help="Give up after so many states.")] = 5_000_000,
-    timeout: Annotated[str | None, typer.Option(metavar="S", help="Wall time for each answer, such as 90s.")] = None,
+    symmetry: Annotated[bool, Option("--symmetry", help="Take states for one that differ in names alone.")] = False,
+    lean: Annotated[bool, Option("--lean", help="Keep 64 bits of each state, for more of them.")] = False,
+    jobs: Annotated[int, Option("--jobs", "-j", min=1, metavar="N", help="Processes that share the work.")] = 1,
+    states: Annotated[int, Option(min=1, metavar="N", help="Give up after so many states.")] = 5_000_000,
+    timeout: Annotated[str | None, Option(metavar="S", help="Wall time for each answer, such as 90s.")] = None,
     itf: Annotated[
-        Path | None, typer.Option("--itf", metavar="FILE", help="Write the first counter-example for other tools.")
+        Path | None, Option("--itf", metavar="FILE", help="Write the first counter-example for other tools.")
     ] = None,
 ) -> Status:
     """Find the shortest run to a wrong state.
@@ -133,16 +128,14 @@ def explore(
 
 def trace(
     face: Face,
-    logs: Annotated[
-        list[str], typer.Argument(metavar="LOG...", help="JSON Lines, compressed or not; - for standard input.")
-    ],
+    logs: Annotated[list[str], Argument(metavar="LOG...", help="JSON Lines, compressed or not; - for standard input.")],
     *,
-    map: Annotated[str, typer.Option("--map", metavar="FILE", help="A Python file that exports MAP.")],
+    map: Annotated[str, Option("--map", metavar="FILE", help="A Python file that exports MAP.")],
     window: Annotated[
-        str | None, typer.Option(metavar="T", help="How far the clocks of two logs may be apart, such as 5ms.")
+        str | None, Option(metavar="T", help="How far the clocks of two logs may be apart, such as 5ms.")
     ] = None,
     changes: Annotated[
-        int, typer.Option(min=0, metavar="N", help="Change them in N places, and say how much would be noticed.")
+        int, Option(min=0, metavar="N", help="Change them in N places, and say how much would be noticed.")
     ] = 0,
 ) -> Status:
     """Say whether a log is a run of a protocol.
@@ -196,4 +189,4 @@ def _end(face: Face, about: dict[str, Any], answers: list[SpecAnswer]) -> Status
 
 
 for name, function in (("list", list_protocols), ("show", show), ("explore", explore), ("trace", trace)):
-    spec.command(name)(command(function))
+    spec.add_command(command(name, function))

@@ -5,11 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
-import typer
-
 from ..histories.errors import UsageError
 from .face import Face
 from .options import STORE, StoreOption
+from .parameters import Argument, Option
 from .status import Status, status_of
 
 if TYPE_CHECKING:
@@ -22,28 +21,24 @@ def stress(
     face: Face,
     factory: Annotated[
         str | None,
-        typer.Argument(
-            metavar="FACTORY", help="What makes the object: module:name or file.py:name, a class or a function."
-        ),
+        Argument(metavar="FACTORY", help="What makes the object: module:name or file.py:name, a class or a function."),
     ] = None,
     *,
     model: Annotated[
         str | None,
-        typer.Option("--model", metavar="M", help="What it should be: queue, counter, ...; or file.py:Model."),
+        Option("--model", metavar="M", help="What it should be: queue, counter, ...; or file.py:Model."),
     ] = None,
     call: Annotated[
         list[str] | None,
-        typer.Option(metavar="ACTION=METHOD", help="The method that performs an action; may be repeated."),
+        Option(metavar="ACTION=METHOD", help="The method that performs an action; may be repeated."),
     ] = None,
     invoke: Annotated[
-        str | None, typer.Option(metavar="F", help="A function instead of methods: file.py:invoke(object, call).")
+        str | None, Option(metavar="F", help="A function instead of methods: file.py:invoke(object, call).")
     ] = None,
-    threads: Annotated[int, typer.Option(min=1, help="How many use it at the same time.")] = 3,
-    operations: Annotated[int, typer.Option(min=1, help="How many each of them performs, at most.")] = 4,
-    runs: Annotated[int, typer.Option(min=1, help="Runs at most.")] = 1000,
-    replay: Annotated[
-        Path | None, typer.Option(metavar="FILE", help="Show a failure again, from its stress.json.")
-    ] = None,
+    threads: Annotated[int, Option(min=1, help="How many use it at the same time.")] = 3,
+    operations: Annotated[int, Option(min=1, help="How many each of them performs, at most.")] = 4,
+    runs: Annotated[int, Option(min=1, help="Runs at most.")] = 1000,
+    replay: Annotated[Path | None, Option(metavar="FILE", help="Show a failure again, from its stress.json.")] = None,
     store: StoreOption = STORE,
 ) -> Status:
     """Let threads share a Python object, and judge what they see.

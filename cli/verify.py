@@ -5,12 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
-import typer
-
 from .campaigns import CampaignOptions
 from .face import Face, one_of
 from .listing import registry_of
 from .options import named
+from .parameters import Argument, Option
 from .status import Status, gravest, status_of
 
 if TYPE_CHECKING:
@@ -23,15 +22,15 @@ def verify(
     face: Face,
     names: Annotated[
         list[str] | None,
-        typer.Argument(
+        Argument(
             autocompletion=named("systems", "claims"),
             metavar="[CLAIM | SYSTEM | CHAPTER | MODULE]...",
             help="What to verify; the whole guide by default.",
         ),
     ] = None,
     *,
-    variant: Annotated[str, typer.Option(help=f"Whom to test: {', '.join(VARIANTS)}, or all.")] = "all",
-    runs: Annotated[int | None, typer.Option(min=1, help="Judged runs per claim; fixed numbers by default.")] = None,
+    variant: Annotated[str, Option(help=f"Whom to test: {', '.join(VARIANTS)}, or all.")] = "all",
+    runs: Annotated[int | None, Option(min=1, help="Judged runs per claim; fixed numbers by default.")] = None,
     options: CampaignOptions,
 ) -> Status:
     """Put claims to the test, and print what came of it.

@@ -10,7 +10,6 @@ from typing import Any, Final
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, Files
-from typer.main import get_command
 
 from upheld.cli import app
 from upheld.cli.listing import LISTS
@@ -88,8 +87,7 @@ def anomalies() -> Iterator[Row]:
 
 def commands() -> Iterator[str]:
     """The help of each command, and of those within it."""
-    group: Any = get_command(app)
-    for name, command in group.commands.items():
+    for name, command in app.commands.items():
         yield f"## upheld {name}\n\n{help_of(name, command)}"
         for inner, each in getattr(command, "commands", {}).items():
             yield f"### upheld {name} {inner}\n\n{help_of(f'{name} {inner}', each)}"

@@ -8,32 +8,29 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from rich.console import Group, RenderableType
-from rich.text import Text
-
 from ..checkers.consistency import BOUNDS
 from ..checkers.runs.notes import milliseconds
 from ..specs.consistency.models import MODELS
-from .words import Headed, counted, indented, plain, tally, verdict_word
+from .words import Headed, Line, Passage, Prose, counted, indented, plain, tally, verdict_part
 
 
-def told(subject: str, verdict: Mapping[str, Any], about: str = "") -> RenderableType:
+def told(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
     """What was decided about a subject: verdict, method and operations in a line, then story, reason and notes.
 
     `about` takes the place of method and operations.
     """
-    head = Text.assemble(verdict_word(verdict["verdict"]), "  ", (plain(subject), "bold"))
+    head = Line(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold"))
     line = Headed(head, about or basis(verdict), "dim")
     anomaly = verdict["anomaly"]
     because = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
-    return Group(line, indented(because), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
+    return Passage(line, indented(because), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
 
 
-def told_briefly(subject: str, verdict: Mapping[str, Any]) -> RenderableType:
+def told_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     """What was decided about one subject among many: the verdict, and the first sentence about it."""
     anomaly = verdict["anomaly"]
     because = anomaly["story"][0].partition("\n")[0] if anomaly else verdict["reason"]
-    return Headed(Text.assemble(verdict_word(verdict["verdict"]), "  ", (plain(subject), "bold")), because)
+    return Headed(Line(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), because)
 
 
 def basis(verdict: Mapping[str, Any]) -> str:
@@ -48,24 +45,24 @@ def basis(verdict: Mapping[str, Any]) -> str:
     return f"{subject}{method}{judged}"
 
 
-def jepsen_said(result: Mapping[str, Any]) -> RenderableType:
+def jepsen_said(result: Mapping[str, Any]) -> Prose:
     """What Jepsen's own checker said about the same history; `check --json` has it as `jepsen`."""
     whose = f":{result['entry']}" if result["entry"] else "the whole test"
     return indented([f"Jepsen said of {whose}: valid? {result['valid']}  ({result['path']})"], "dim")
 
 
-def conclusion(words: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> Text:
+def conclusion(words: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> Line:
     """The last line about many histories: `36 histories: 13 upheld, 23 refuted`."""
     said = f"{counted(len(words), 'history', 'histories')}: {tally(words)}"
     said += f"; {errors:,} could not be judged" if errors else ""
     said += "; interrupted before the end" if interrupted else ""
-    return Text(said, style="bold")
+    return Line((said, "bold"))
 
 
 # --- what a history says about all consistency models, in a few lines
 
 
-def standing(frontier: Mapping[str, Any], asked: Collection[str]) -> RenderableType | None:
+def standing(frontier: Mapping[str, Any], asked: Collection[str]) -> Prose | None:
     """The weakest models refuted, the strongest upheld, and what is undecided and why; None when a verdict says it all.
 
     Args:
@@ -87,7 +84,7 @@ def standing(frontier: Mapping[str, Any], asked: Collection[str]) -> RenderableT
         if unknown
         else []
     )
-    return Group(indented(lines), indented(["; ".join(hints)], "dim")) if lines or hints else None
+    return Passage(indented(lines), indented(["; ".join(hints)], "dim")) if lines or hints else None
 
 
 def bounded(bounds: Mapping[str, Any]) -> str:

@@ -1,14 +1,20 @@
-"""The small pieces that all reports are made of: signs, numbers, and text that cannot disturb a terminal."""
+"""The small pieces that all reports are made of: signs, numbers, and text that cannot disturb a terminal.
+
+rich is imported by what it draws: a verdict that goes to a file or a pipe needs none of it.
+"""
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from rich.console import Console, ConsoleOptions, RenderableType
-from rich.text import Text
+if TYPE_CHECKING:
+    from rich.console import Console, ConsoleOptions, RenderableType
+    from rich.text import Text
 
 SIGNS: Final = {"upheld": "✓", "refuted": "✗", "undecided": "?"}
 STYLES: Final = {"upheld": "green", "refuted": "bold red", "undecided": "yellow"}
@@ -20,9 +26,16 @@ WORD_WIDTH: Final = len("? undecided")
 """The room that a verdict takes in a table."""
 
 
+def verdict_part(word: str) -> tuple[str, str]:
+    """A verdict as sign and word, `✓ upheld`, with its style."""
+    return f"{SIGNS[word]} {word}".ljust(WORD_WIDTH), STYLES[word]
+
+
 def verdict_word(word: str) -> Text:
-    """A verdict as sign and word: `✓ upheld`."""
-    return Text(f"{SIGNS[word]} {word}".ljust(WORD_WIDTH), style=STYLES[word])
+    """The same for rich."""
+    from rich.text import Text
+
+    return Text(*verdict_part(word))
 
 
 def counted(number: int, one: str, many: str = "") -> str:
@@ -67,16 +80,65 @@ def shortened(text: str, width_max: int) -> str:
     return text if len(text) <= width_max else text[: width_max - 1] + "…"
 
 
+class Prose(ABC):
+    """Lines of text, which need rich only for styles and to be broken."""
+
+    @abstractmethod
+    def unbroken(self) -> Iterator[str]:
+        """The lines without styles, however long they are."""
+
+    @abstractmethod
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
+        """What rich prints."""
+
+
+class Line(Prose):
+    """Texts with their styles, side by side; one that is whole is never broken."""
+
+    def __init__(self, *parts: tuple[str, str], is_whole: bool = False) -> None:
+        self.parts, self.is_whole = parts, is_whole
+        self.plain = "".join(text for text, _ in parts)
+
+    def unbroken(self) -> Iterator[str]:
+        """The line without styles."""
+        yield self.plain
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
+        from rich.text import Text
+
+        yield Text.assemble(*self.parts, no_wrap=self.is_whole or None, overflow="ignore" if self.is_whole else None)
+
+
+class Passage(Prose):
+    """One below the other."""
+
+    def __init__(self, *parts: Prose) -> None:
+        self.parts = parts
+
+    def unbroken(self) -> Iterator[str]:
+        """The lines of all."""
+        return (line for part in self.parts for line in part.unbroken())
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Prose]:
+        return iter(self.parts)
+
+
 @dataclass(frozen=True)
-class Indented:
+class Indented(Prose):
     """Lines that stand so many spaces in, and deeper where they begin with spaces; what is broken goes on below its begin."""
 
     lines: Sequence[str]
     style: str = ""
     by: int = 4
 
+    def unbroken(self) -> Iterator[str]:
+        """The lines without styles."""
+        return (" " * self.by + plain(line) for line in self.lines)
+
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
         """What rich prints."""
+        from rich.text import Text
+
         for line in self.lines:
             said = line.lstrip(" ")
             indent = " " * (self.by + len(line) - len(said))
@@ -85,28 +147,35 @@ class Indented:
 
 
 @dataclass(frozen=True)
-class Headed:
+class Headed(Prose):
     """A line whose second part stands below the first where there is no room for both."""
 
-    head: Text
+    head: Text | Line
     rest: str
     style: str = ""
 
+    def unbroken(self) -> Iterator[str]:
+        """Both parts in a line."""
+        yield f"{self.head.plain}  {plain(self.rest)}"
+
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
         """What rich prints."""
-        line = Text.assemble(self.head, "  ", (plain(self.rest), self.style))
+        from rich.text import Text
+
+        head = self.head.parts if isinstance(self.head, Line) else [self.head]
+        line = Text.assemble(*head, "  ", (plain(self.rest), self.style))
         if not self.rest or line.cell_len <= options.max_width:
             yield line
         else:
             yield from (self.head, Indented([self.rest], self.style))
 
 
-def whole(line: str, style: str = "") -> Text:
+def whole(line: str, style: str = "") -> Line:
     """A line that is never broken, however long it is: it ends with a path, or is to be copied."""
-    return Text(plain(line), style=style, no_wrap=True, overflow="ignore")
+    return Line((plain(line), style), is_whole=True)
 
 
-def to_type(command: str) -> Text:
+def to_type(command: str) -> Line:
     """A command on a line of its own, to be copied."""
     return whole(f"    {command}", "cyan")
 

@@ -15,7 +15,7 @@ from itertools import pairwise
 from typing import NamedTuple, TypeAlias
 
 from ...histories.values import Value, identity, to_json
-from ..graphs import Edge, anomaly_graph, topological
+from ..graphs import Edge, topological
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Verdict, finding_of
 from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
@@ -218,7 +218,7 @@ def _cyclic(edges: Edges) -> Anomaly | None:
         first, second = (_value(element, read) for element in (one, other))
         steps.append(Edge(one, other, "before", f"{first} stands before {second} in {read}"))
     lines = [step.reason[0].upper() + step.reason[1:] for step in steps]
-    return Anomaly("cyclic-order", (*lines, "No order of the elements suits these reads"), graph=anomaly_graph(steps))
+    return Anomaly("cyclic-order", (*lines, "No order of the elements suits these reads"), edges=tuple(steps))
 
 
 def _contradiction(facts: Sequence[Before | Place], execution: CrdtExecution) -> Anomaly:

@@ -13,7 +13,7 @@ from ...histories.columns import ABSENT
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, to_json
-from ..graphs import Edge, anomaly_graph
+from ..graphs import Edge
 from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_of, undecided_on
 from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, part_of
 
@@ -221,8 +221,8 @@ class Naming:
 
     def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
         """These transactions, introduced, and what is said of them; each hop of its graph comes with its reason."""
-        graph = anomaly_graph(Edge(self.node(hop.before), self.node(hop.after), hop.why, why) for hop, why in hops)
-        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), graph=graph)
+        edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.why, why) for hop, why in hops)
+        return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), edges=edges)
 
 
 def proven(traced: ReadsFrom, upheld: Upheld) -> Verdict:

@@ -11,7 +11,7 @@ import numpy as np
 
 from ...histories.event import Operation
 from ...histories.values import to_json
-from ..graphs import Edge, anomaly_graph
+from ..graphs import Edge
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from ..runs.notes import milliseconds
 from ..verdict import Anomaly
@@ -41,7 +41,7 @@ class Telling:
     def anomaly(self, kind: str) -> Anomaly:
         """What was told."""
         involved = tuple(self.operations[index] for index in sorted(self.operations))
-        return Anomaly(kind=kind, story=tuple(self.story), operations=involved, graph=anomaly_graph(self.edges))
+        return Anomaly(kind=kind, story=tuple(self.story), operations=involved, edges=tuple(self.edges))
 
 
 def _took_effect(telling: Telling, traced: ReadsFrom, transaction: int) -> None:

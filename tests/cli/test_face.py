@@ -29,6 +29,17 @@ def test_help_imports_nothing_heavy() -> None:
     assert result.stderr.strip() == "[]"
 
 
+def test_check_imports_nothing_heavy_but_numpy(tmp_path: Path) -> None:
+    (tmp_path / "stale.txt").write_text(STALE)
+    code = "import sys\nfrom upheld.cli import main\ntry: main()\nfinally: print(*sys.modules, file=sys.stderr)"
+    plainly = {name: value for name, value in os.environ.items() if name not in {"FORCE_COLOR", "TTY_COMPATIBLE"}}
+    command = [sys.executable, "-c", code, "check", tmp_path / "stale.txt"]
+    result = subprocess.run(command, capture_output=True, text=True, check=False, env=plainly)
+    assert "1 history: 1 refuted" in result.stdout
+    others = ("pydantic", "upheld.harness", "upheld.claims", "upheld.cli.verify")
+    assert {*HEAVY, *others} & {*result.stderr.split()} == {"numpy"}
+
+
 @pytest.mark.parametrize("name", COMMANDS)
 def test_every_command_has_the_options_that_all_have(name: str, upheld: Callable[..., Any]) -> None:
     result = upheld(name, "--help")

@@ -10,14 +10,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from typer.main import get_command
 
 from upheld.cli import app
 from upheld.cli.epilogs import EXAMPLES
 
 PROMISES = Path(__file__).resolve().parents[1] / "promises"
 VERDICTS = {0, 1, 3}
-COMMANDS: dict[str, Any] = get_command(app).commands  # type: ignore[attr-defined]  # a group has them
+COMMANDS = list(app.commands)
 
 
 def test_every_command_has_an_example() -> None:
@@ -98,3 +97,15 @@ def test_tab_offers_the_names_that_begin_so(line: str, start: Callable[..., Any]
     words = {"COMP_WORDS": line, "COMP_CWORD": str(len(line.split()) - 1), "_UPHELD_COMPLETE": "complete_bash"}
     out, _ = start(env={**os.environ, **words}).communicate()
     assert out.decode().split() == TABS[line]
+
+
+@pytest.mark.parametrize(
+    ("shell", "first"), [("bash", ".bashrc"), ("zsh", ".zshrc"), ("fish", ".config/fish/config.fish")]
+)
+def test_completion_is_installed_once(shell, first, upheld, tmp_path, monkeypatch) -> None:
+    for name, value in {"SHELL": f"/bin/{shell}", "HOME": tmp_path, "XDG_CONFIG_HOME": tmp_path / ".config"}.items():
+        monkeypatch.setenv(name, str(value))
+    assert [upheld("--install-completion").status for _ in range(2)] == [0, 0]
+    word, script = shlex.split((tmp_path / first).read_text())
+    assert word == "source"
+    assert "_UPHELD_COMPLETE" in Path(script).read_text() in upheld("--show-completion").out
