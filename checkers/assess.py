@@ -8,7 +8,7 @@ It recognises what the history is about, asks the checkers for that, the cheap o
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -21,7 +21,6 @@ from ..histories.values import Value, to_json
 from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, weaker
 from ..specs.model import Model
-from . import invariants
 from .assessment import Assessment, Question
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import proven_by_itself
@@ -36,11 +35,14 @@ from .verdict import Checker, Refuted, Undecided, Upheld, Verdict, undecided_on,
 STARTS_MAX: Final = 3
 """How many other initial values are tried for a refuted history."""
 
-IMPLIED: Final[Mapping[type, Checker]] = {
-    objects.Counter: invariants.Counter(),
-    objects.Bank: invariants.Bank(may_be_negative=True),
-}
-"""By model: what one pass can decide, and every linearizable history has."""
+
+def _implied(model: object) -> Checker | None:
+    """What one pass can decide, and every linearizable history of this model has."""
+    if type(model) not in {objects.Counter, objects.Bank}:
+        return None
+    from .invariants import Bank, Counter  # noqa: PLC0415  # slow to import, and most histories need none
+
+    return Bank(may_be_negative=True) if type(model) is objects.Bank else Counter()
 
 
 def assess(history: History, question: Question | None = None, /, **asked: Any) -> Assessment:
@@ -172,7 +174,7 @@ class _Assessor:
         if not isinstance(verdict, Undecided) or verdict.is_vacuous:
             self.models.found[LINEARIZABLE] = self._with_notes(verdict)
             return
-        if (implied := IMPLIED.get(type(self.about.model))) is not None and self._starts_as_told():
+        if (implied := _implied(self.about.model)) is not None and self._starts_as_told():
             with suppress(MalformedHistory):  # the search will tell what is wrong with such an answer
                 passed = excused(implied.check(self.history), self.question.outside)
                 if isinstance(passed, Refuted):

@@ -12,8 +12,7 @@ from importlib import import_module
 from itertools import groupby
 from typing import Any, Final, NamedTuple
 
-import numpy as np
-
+from ..histories.columns import occurring
 from ..histories.errors import UsageError
 from ..histories.history import History
 from ..specs.consistency.lattice import Conclusion, Frontier, frontier, spread, stronger, weaker
@@ -178,7 +177,7 @@ class ConsistencyCheck:
 def actions_of(history: History) -> frozenset[str]:
     """What clients did, each action once."""
     columns = history.columns
-    return frozenset(columns.actions[action] for action in np.unique(columns.action[history.pairing.invocation]))
+    return frozenset(columns.actions[action] for action in occurring(columns.action[history.pairing.invocation]))
 
 
 def _by_checker(ids: Iterable[str]) -> list[tuple[str, list[str]]]:

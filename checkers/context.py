@@ -16,7 +16,6 @@ from ..histories.errors import UpheldError
 from ..histories.event import PHASES, Operation
 from ..histories.history import History
 from ..specs.consistency.lattice import Contradiction
-from .invariants.invariant import QUOTED_MAX, quote
 from .minimal import minimal_history
 from .verdict import Anomaly, Refuted, Verdict
 
@@ -101,6 +100,8 @@ def _within(anomaly: Anomaly, context: Sequence[Operation], part: History) -> An
     """The anomaly with its context, and the part of the history that holds both."""
     if not context:
         return replace(anomaly, history=part)
+    from .invariants.invariant import QUOTED_MAX, quote  # noqa: PLC0415  # slow to import, and most histories need none
+
     quoted = [f"  {quote(operation)}" for operation in context[:QUOTED_MAX]]
     more = [f"  and {len(context) - QUOTED_MAX} more"] if len(context) > QUOTED_MAX else []
     story = (*anomaly.story, "What these operations mean is known from others:", *quoted, *more)

@@ -122,6 +122,8 @@ class Anomaly:
     beside: tuple[Operation, ...]
     order: tuple[Operation, ...]
 
+    __match_args__ = ("kind", "story", "operations", "history", "facts", "graph")
+
     def __init__(
         self,
         kind: str,

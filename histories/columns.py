@@ -167,6 +167,11 @@ def narrow(codes: Codes) -> npt.NDArray[np.unsignedinteger[Any]]:
     return codes.astype(np.min_scalar_type(int(codes.max(initial=0))))
 
 
+def occurring(codes: Codes) -> list[int]:
+    """The distinct codes in ascending order; none is below 0. O(n + codes), and `np.unique` would import `np.ma`."""
+    return [*np.flatnonzero(np.bincount(codes)).tolist()]
+
+
 def numbered(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]]:
     """The distinct codes in the order in which they appear first, and for each code its place among them. O(n + codes)."""
     least = int(codes.min(initial=0))

@@ -83,7 +83,7 @@ def trial_answer(trial: Trial, verdict: Mapping[str, Any]) -> RenderableType:
         verdict = {**verdict, "anomaly": {"story": [shortened(line, WIDTH_MAX) for line in lines]}}
     sizes = ((run.plan.nodes, "node"), (len(run.evidence.history.operations), "operation"), (run.messages, "message"))
     about = ", ".join(counted(*size) for size in sizes) + (f", in one of {trial.runs:,} runs" if trial.runs > 1 else "")
-    parts = [told(f"{run.plan.workload} of {shlex.join(made.program.command)}", verdict, about)]
+    parts: list[RenderableType] = [told(f"{run.plan.workload} of {shlex.join(made.program.command)}", verdict, about)]
     if faults := faults_in(event for event in run.evidence.history.nemesis() if event.process == "nemesis"):
         is_named = made.anomaly and len(faults) <= FAULTS_NAMED
         named = (

@@ -13,7 +13,6 @@ from ...histories.history import History
 from ...histories.values import Map, Value
 from ...specs.objects.counter import Counter
 from ...specs.objects.spoken_counter import SpokenCounter, Word
-from ..invariants import Counter as Sums
 from .answers import says_done
 from .grammar import KEY, VALUE, field, inside
 from .names import plain_name
@@ -56,6 +55,8 @@ def counters(history: History, told: Counter | None = None) -> tuple[History, Kn
     model = SpokenCounter(words, MISSING if told is None or not told.initial() else told.initial())
     if told is not None or len(looks) > 1 or any(word.sign and word.answers != "nothing" for word in words.values()):
         return understood, KnownWorkload("counter", note, model=model)
+    from ..invariants import Counter as Sums  # noqa: PLC0415  # slow to import, and most histories need none
+
     ups, downs = (tuple(action for action, word in words.items() if word.sign == sign) for sign in (1, -1))
     return understood, KnownWorkload(
         "counter", note, model=model, checker=Sums(adds=ups, subtracts=downs, read=(*looks, "read")[0])

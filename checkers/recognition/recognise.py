@@ -13,7 +13,6 @@ from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.counter import Counter
 from ...specs.objects.log import Log
 from ...specs.objects.registry import MODELS, model_named
-from ..invariants import WriteOrder
 from ..verdict import Checker
 from .counters import counters
 from .hints import nearly, of_another_kind, text_and_numbers
@@ -34,7 +33,7 @@ from .transactions import (
     with_plain_steps,
     words_of,
 )
-from .workloads import LOG, LONG_FORKS, KnownWorkload, guessed, recognised
+from .workloads import WRITES, KnownWorkload, guessed, log, long_forks, recognised
 
 CELLS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """What is done to cells that hold one value each."""
@@ -125,9 +124,7 @@ def _understood(history: History, known: Model[Any] | None) -> Recognised:
     history, notes, problem = understand(history)
     shapes = Shapes(history)
     workload = _named(known) if known is not None else recognised(shapes) or guessed(shapes)
-    problem = (
-        problem or workload.problem or ("" if isinstance(workload.checker, WriteOrder) else of_another_kind(shapes))
-    )
+    problem = problem or workload.problem or ("" if workload.name == WRITES else of_another_kind(shapes))
     return Recognised(
         history=history,
         model=workload.model,
@@ -172,14 +169,14 @@ def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | 
     if known is not None:
         workload = _named(known)
     elif words <= LOGS:
-        workload = LOG
+        workload = log()
     elif not words <= READS_AND_WRITES:
         steps = ", ".join(sorted(words))
         workload = KnownWorkload(
             "transactions", problem=f"no checker for this yet: transactions that are made of {steps}"
         )
     else:
-        workload = LONG_FORKS if look_for_long_forks(shapes) else guessed(Shapes(history))
+        workload = long_forks() if look_for_long_forks(shapes) else guessed(Shapes(history))
     return Recognised(
         history=history,
         model=workload.model,

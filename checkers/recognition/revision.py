@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES, Table
+from ...histories.columns import ABSENT, CODES, Table, occurring
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import Value, to_json
@@ -48,7 +48,7 @@ class Revision:
     @cached_property
     def actions(self) -> frozenset[str]:
         """What clients asked for."""
-        codes = np.unique(self._columns.action[self._begins])
+        codes = occurring(self._columns.action[self._begins])
         return frozenset(self._columns.actions[code] for code in codes)
 
     @property
@@ -69,7 +69,7 @@ class Revision:
     def different(self, codes: Codes) -> list[tuple[int, Value]]:
         """The different values among these codes, each with its code."""
         values = self._values
-        return [(code, values[code]) for code in np.unique(codes[codes != ABSENT]).tolist()]
+        return [(code, values[code]) for code in occurring(codes[codes != ABSENT])]
 
     def replaced(self, codes: Codes, rows: Mask, by: Codes, meaning: Mapping[int, Value | Missing]) -> Codes:
         """The codes, but in these rows what the codes `by` mean, as far as that is told."""

@@ -1,4 +1,8 @@
-"""Workloads that are known by what their operations ask and answer, and who judges each of them."""
+"""Workloads that are known by what their operations ask and answer, and who judges each of them.
+
+The checkers of invariants are slow to import, and most histories need none: a workload imports its own.
+"""
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
@@ -12,7 +16,6 @@ from ...specs.objects.bank import Bank as Accounts
 from ...specs.objects.counter import Counter as Sum
 from ...specs.objects.element_set import ElementSet
 from ...specs.objects.registry import MODELS, UNGUESSED
-from ..invariants import Bank, Echo, Logs, LongFork, Queue, Set, SetFull, TotalQueue, UniqueIds, WriteOrder
 from ..verdict import Checker
 from .shapes import NOTHING, Shapes
 
@@ -32,12 +35,22 @@ _ONE_OR_ALL: Final = (
     "far. If it is one value, record it without the array"
 )
 
-LOG: Final = KnownWorkload("log", "taken for a log: its operations send and poll", checker=Logs())
-LONG_FORKS: Final = KnownWorkload(
-    "long forks",
-    "taken for a search for long forks: each key is written once, and read with others",
-    checker=LongFork(),
-)
+WRITES: Final = "set of writes"
+
+
+def log() -> KnownWorkload:
+    """Operations that send and poll."""
+    from ..invariants import Logs
+
+    return KnownWorkload("log", "taken for a log: its operations send and poll", checker=Logs())
+
+
+def long_forks() -> KnownWorkload:
+    """Transactions that look for long forks."""
+    from ..invariants import LongFork
+
+    note = "taken for a search for long forks: each key is written once, and read with others"
+    return KnownWorkload("long forks", note, checker=LongFork())
 
 
 def recognised(shapes: Shapes) -> KnownWorkload | None:
@@ -67,6 +80,8 @@ def guessed(shapes: Shapes) -> KnownWorkload:
 def _bank(shapes: Shapes) -> KnownWorkload | None:
     if "transfer" not in shapes.actions or not shapes.actions <= {"read", "transfer"}:
         return None
+    from ..invariants import Bank
+
     if isinstance(shapes.history.header.initial, Map):
         return KnownWorkload("bank", "taken for a bank: it transfers", model=Accounts(), checker=Bank())
     note = "taken for a bank: it transfers. Nobody says what accounts held at first, so totals are compared"
@@ -77,6 +92,8 @@ def _set(shapes: Shapes) -> KnownWorkload | None:
     adds = shapes.actions - {"read"}
     if len(adds) != 1 or not adds <= {"add", "broadcast"} or not _shows(shapes, "read", tuple):
         return None
+    from ..invariants import Set, SetFull
+
     (add,) = adds
     checker = Set(adds=(add,)) if _reads_come_last(shapes) else SetFull(adds=(add,))
     return KnownWorkload("set", f"taken for a set: reads answer with arrays of what {add} was given", checker=checker)
@@ -97,8 +114,10 @@ def _writes(shapes: Shapes) -> KnownWorkload | None:
         return None
     if not _list_writes(shapes):
         return KnownWorkload("register", problem=_ONE_OR_ALL)
+    from ..invariants import WriteOrder
+
     note = "taken for a set of writes, whose order is judged: reads answer with arrays of what was written"
-    return KnownWorkload("set of writes", note, checker=WriteOrder())
+    return KnownWorkload(WRITES, note, checker=WriteOrder())
 
 
 def _list_writes(shapes: Shapes) -> bool:
@@ -133,6 +152,8 @@ def _counter(shapes: Shapes) -> KnownWorkload | None:
 def _queue(shapes: Shapes) -> KnownWorkload | None:
     if not shapes.actions or not shapes.actions <= {"enqueue", "dequeue", "drain"}:
         return None
+    from ..invariants import Queue, TotalQueue
+
     if "drain" in shapes.actions:
         return KnownWorkload(
             "queue", "taken for a queue that is drained: all that was put in comes out", checker=TotalQueue()
@@ -152,11 +173,17 @@ def _unique_ids(shapes: Shapes) -> KnownWorkload | None:
             "some answers are arrays with a part in common: is each one identifier, or several? Record ids as text"
         )
         return KnownWorkload("unique ids", problem=question)
+    from ..invariants import UniqueIds
+
     return KnownWorkload("unique ids", "taken for a source of unique ids: it only generates", checker=UniqueIds())
 
 
 def _echo(shapes: Shapes) -> KnownWorkload | None:
-    return KnownWorkload("echo", "taken for an echo", checker=Echo()) if shapes.actions == {"echo"} else None
+    if shapes.actions != {"echo"}:
+        return None
+    from ..invariants import Echo
+
+    return KnownWorkload("echo", "taken for an echo", checker=Echo())
 
 
 _WORKLOADS: Final[Sequence[Callable[[Shapes], KnownWorkload | None]]] = (

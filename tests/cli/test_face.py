@@ -36,7 +36,7 @@ def test_check_imports_nothing_heavy_but_numpy(tmp_path: Path) -> None:
     command = [sys.executable, "-c", code, "check", tmp_path / "stale.txt"]
     result = subprocess.run(command, capture_output=True, text=True, check=False, env=plainly)
     assert "1 history: 1 refuted" in result.stdout
-    others = ("pydantic", "upheld.harness", "upheld.claims", "upheld.cli.verify")
+    others = ("pydantic", "upheld.harness", "upheld.claims", "upheld.cli.verify", "upheld.checkers.invariants")
     assert {*HEAVY, *others} & {*result.stderr.split()} == {"numpy"}
 
 
