@@ -79,6 +79,6 @@ class _Number(click.FloatRange):
 
 def for_click(parameter: inspect.Parameter) -> click.Parameter:
     """What a parameter such as `runs: Annotated[int, Option(...)] = 5` says."""
-    said: Option
     kind, said = get_args(parameter.annotation)
+    assert isinstance(said, Option)
     return said.made(parameter.name, kind, parameter.default)
