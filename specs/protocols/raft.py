@@ -9,12 +9,12 @@ from __future__ import annotations
 from typing import Final
 
 from .protocol import action, invariant, put, replace
-from .raft_election import Vote
+from .raft_election import ElectionSafety, Vote
 from .raft_state import Append, Appended, Log, Node, RequestVote, State
 from .specification import Specification
 
 
-class Raft:
+class Raft(ElectionSafety):
     """Nodes restart, and become candidates, whenever they like."""
 
     def __init__(self, nodes: int = 3, terms: int = 2, entries: int = 1) -> None:
@@ -85,12 +85,6 @@ class Raft:
     def restart(self, state: State, number: int) -> State:
         """A node comes back with what is on its disk."""
         return replace(state, nodes=put(state.nodes, number, replace(state.nodes[number], role="follower")))
-
-    @invariant
-    def one_leader_in_a_term(self, state: State) -> bool:
-        """Election safety (figure 3 of the paper)."""
-        terms = [node.term for node in state.nodes if node.role == "leader"]
-        return len(terms) == len(set(terms))
 
     @invariant
     def leaders_are_complete(self, state: State) -> bool:

@@ -6,7 +6,7 @@ its vote, which are on disk, and nothing else.
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Any, Final, Literal
 
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
@@ -43,7 +43,17 @@ class State(Immutable):
     messages: frozenset[RequestVote | Vote] = frozenset()
 
 
-class Election:
+class ElectionSafety:
+    """What holds in every Raft whose nodes have a term and a role."""
+
+    @invariant
+    def one_leader_in_a_term(self, state: Any) -> bool:
+        """Election safety (figure 3 of the paper)."""
+        terms = [node.term for node in state.nodes if node.role == "leader"]
+        return len(terms) == len(set(terms))
+
+
+class Election(ElectionSafety):
     """Nodes become candidates whenever they like."""
 
     def __init__(self, nodes: int = 3, terms: int = 2) -> None:
@@ -111,12 +121,6 @@ class Election:
     def restored(self, node: Node) -> Node:
         """Its term and its vote."""
         return Node(node.term, node.voted_for)
-
-    @invariant
-    def one_leader_in_a_term(self, state: State) -> bool:
-        """Election safety (figure 3 of the paper)."""
-        terms = [node.term for node in state.nodes if node.role == "leader"]
-        return len(terms) == len(set(terms))
 
 
 class VoteNotOnDisk(Election):
