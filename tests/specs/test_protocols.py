@@ -29,7 +29,8 @@ def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> 
     explored = explore(rules)
     assert (explored.states, explored.depth) == (told["states"], told["depth"])
     assert isinstance(judged(rules, explored), Upheld)
-    assert explored.never_fired == told.get("never", []) or told["bounds"] != found.bounds
+    if "never" in told or told["bounds"] == found.bounds:
+        assert explored.never_fired == told.get("never", [])
 
 
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["broken"]])
