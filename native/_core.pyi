@@ -20,6 +20,19 @@ def search_cells(
     cell: tuple[int, int],
     texts: Sequence[str | None],
 ) -> list[_Answer]: ...
+def search_sums(
+    shards: Sequence[_Columns],
+    pure: Sequence[bool],
+    forms: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
+    count: int,
+) -> list[_Answer]: ...
+def repair_orders(
+    kind: str,
+    shards: Sequence[_Columns],
+    facts: tuple[_Table, _Column, Sequence[bool]],
+    joins: _Table,
+    settings: tuple[int, int, int],
+) -> list[tuple[npt.NDArray[np.uint32], int, int | None, list[int]]]: ...
 def search_model(
     shards: Sequence[_Columns],
     pure: Sequence[bool],

@@ -20,7 +20,7 @@ it, and the checker compares. So a model written without a thought for crashes i
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
-from typing import Any, NamedTuple, Protocol, TypeVar
+from typing import Any, Final, NamedTuple, Protocol, TypeVar
 
 import msgspec
 
@@ -31,7 +31,7 @@ from ..histories.values import Value
 S = TypeVar("S", bound=Hashable)
 
 
-class Call(msgspec.Struct, frozen=True):
+class Call(msgspec.Struct, frozen=True, gc=False):
     """What a client asked for.
 
     Attributes:
@@ -65,7 +65,7 @@ class ActsAs(NamedTuple):
     otherwise: ActsAs | None = None
 
 
-class Touch(NamedTuple):
+class Touch(msgspec.Struct, frozen=True, gc=False):
     """What an operation did to one cell of an object, if it took effect.
 
     Attributes:
@@ -73,12 +73,53 @@ class Touch(NamedTuple):
         found: what the cell held before; MISSING where the operation does not tell.
         left: what it wrote; MISSING for nothing.
         appends: whether that is a string which it added to the end of what was there.
+        missed: what the cell did not hold, as a cas tells that was refused.
     """
 
     cell: Value = None
     found: Value | Missing = MISSING
     left: Value | Missing = MISSING
     appends: bool = False
+    missed: Value | Missing = MISSING
+
+
+NEVER_SO: Final = Touch(found=None, missed=None)
+"""Of an answer that the object gives in no state."""
+
+
+class Shift(NamedTuple):
+    """What an operation did to one sum of an object, if it took effect. Sums are counted from what they were at first.
+
+    Attributes:
+        place: which, from 0.
+        added: what it added.
+        least, most: between what the sum was before; None where the operation does not tell.
+    """
+
+    place: int = 0
+    added: int = 0
+    least: int | None = None
+    most: int | None = None
+
+
+NO_SUCH_SUM: Final = Shift(least=1, most=0)
+"""Of an answer that the object gives in no state."""
+
+
+class AsRow(NamedTuple):
+    """A container as a row that is empty at first. Actions that are acknowledged add an element, `peek` shows one, others take one.
+
+    Attributes:
+        ends: for each action, at which end: 0 or 1.
+        room: for how many elements; 0 for any number.
+        reach: of how many elements at its end a take gets one.
+        waits: whether a take waits for an element, and so never finds none.
+    """
+
+    ends: Mapping[str, int]
+    room: int = 0
+    reach: int = 1
+    waits: bool = False
 
 
 class Model(Protocol[S]):
@@ -111,8 +152,11 @@ class Model(Protocol[S]):
       the very class of the model, since one that is derived from it may do anything;
     - `leaves(call, result) -> Iterable[S]`: the one state that follows on this answer whatever was before, or none; a search for what is
       wrong can start there;
-    - `touches(call, result) -> Iterable[Touch]`, with `cells_start`, what cells hold at first: one touch for each cell that is read or
-      written; the search is spared orders in which values are read at the wrong time. These three are not inherited, either;
+    - `touches(call, result) -> Iterable[Touch]`, with `cells_start`, what cells hold at first: the cells that are read or written.
+      Or `as_row: AsRow | None`. With one of these an order is repaired, which copes with many more clients than a search.
+      They may allow more than `step` does, and never less. These and `leaves` are not inherited, either;
+    - of shipped models alone: `tells_all = False` where they do allow more, and `shifts(call, result) -> Iterable[Shift]`, by which
+      sums are searched in the native core;
     - `by_process = True`: `call.process` is needed (a mutex knows its holder);
     - `name: str`: what it is called; by default the name of its class;
     - `starting(value) -> Model`: the same model with `value` for the `initial` of a history's header, or itself where it

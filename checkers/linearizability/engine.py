@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from contextlib import suppress
 from types import ModuleType
 from typing import Final
 
@@ -11,8 +12,9 @@ from msgspec.structs import replace
 
 from ... import native
 from ...histories.errors import UsageError
-from .cells import DEEDS, Cells
-from .prepare import Forms, Prepared, Shard
+from .cells import DEEDS, Cells, as_sums
+from .prepare import Forms, Integers, Prepared, Shard
+from .repair import FormFacts, Repaired, repair
 from .search import Found, Transition, search
 from .transitions import ENTRY_BYTES, MEMORY_MAX, START, Transitions
 
@@ -67,6 +69,13 @@ class Searcher(ABC):
         )
         return _open_if_full(found, self.transitions)
 
+    def repair(self, facts: FormFacts, shards: Sequence[tuple[Shard, int]]) -> list[Repaired]:
+        """What comes of repairing an order of each shard, in about so many steps; its forms are numbered as the facts are."""
+        return self._repair(facts, [(shard, self._fitting(steps)) for shard, steps in shards])
+
+    def _repair(self, facts: FormFacts, shards: Sequence[tuple[Shard, int]]) -> list[Repaired]:
+        return [repair(shard, facts, steps) for shard, steps in shards]
+
     @abstractmethod
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]
@@ -89,22 +98,35 @@ class Native(Searcher):
     def __init__(self, core: ModuleType, forms: Forms, memory_max: int | None = None) -> None:
         super().__init__(forms, memory_max)
         self._core = core
-        self._cells = Cells(forms) if type(forms.model) in DEEDS and memory_max is None else None  # they count no bytes
+        self._cells = Cells(forms) if type(forms.model) in DEEDS else None
 
     def search_within(self, shards: Sequence[tuple[Shard, int]]) -> list[Found]:
         """What is found for each shard, in at most so many configurations."""
-        if self._cells is None:
-            return super().search_within(shards)
-        columns = [(shard.form, shard.began, shard.ended, steps_max) for shard, steps_max in shards]
-        forms = self._cells.forms()
-        answers = self._core.search_cells(columns, self._forms.pure, forms, self._cells.cell, self._cells.texts())
-        return [Found(*answer) for answer in answers]
+        if shards and self._share is None:  # the core's own objects count no bytes
+            asked = _columns(shards), self._forms.pure
+            if self._cells is not None:
+                answers = self._core.search_cells(*asked, self._cells.forms(), self._cells.cell, self._cells.texts())
+                return [Found(*answer) for answer in answers]
+            if (sums := as_sums(self._forms)) is not None:
+                with suppress(OverflowError):  # a number is too large for it
+                    return [Found(*answer) for answer in self._core.search_sums(*asked, *sums)]
+        return super().search_within(shards)
+
+    def _repair(self, facts: FormFacts, shards: Sequence[tuple[Shard, int]]) -> list[Repaired]:
+        told, settings = (facts.table, facts.starts, facts.optional), (facts.start, facts.room, facts.reach)
+        return [
+            Repaired(*each)
+            for each in self._core.repair_orders(facts.kind, _columns(shards), told, facts.joins, settings)
+        ]
 
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]
     ) -> list[Found]:
-        columns = [(shard.form, shard.began, shard.ended, steps_max) for shard, steps_max in shards]
-        return [Found(*answer) for answer in self._core.search_model(columns, pure, starts, step)]
+        return [Found(*answer) for answer in self._core.search_model(_columns(shards), pure, starts, step)]
+
+
+def _columns(shards: Sequence[tuple[Shard, int]]) -> list[tuple[Integers, Integers, Integers, int]]:
+    return [(shard.form, shard.began, shard.ended, steps_max) for shard, steps_max in shards]
 
 
 def _open_if_full(found: Found, step: Transitions) -> Found:

@@ -53,10 +53,11 @@ class Judgement:
         self.history, self.case, self.found, self.refutes = history, case, found, refutes
         self.beyond, self.known = beyond, known
         counts = _counts(case) if known is None else known.counts
+        how = "repair of the order" if any(each.is_repaired for each in found) else "search"
         self.common: dict[str, Any] = {
             "checker": "linearizability",
             "model": model_name(case.model),
-            "method": "search" if known is None else known.method_with(len(case.shards)),
+            "method": how if known is None else known.method_with(len(case.shards), how),
             "operations": counts.pop("operations"),
             "notes": (*notes, *assumed(beyond.started_as, beyond.foreign), *beyond.notes),
         }

@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, Final
 
 import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT, CODES
+from ...histories.columns import ABSENT, CODES, Table, numbered, sorted_by
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Kind, Missing, Operation, repeats
 from ...histories.history import History
-from ...histories.pairing import Pairing, operations
-from ...histories.values import Value, identity
-from ...specs.model import Call, Model, acknowledgements, is_pure, model_name, shard_of
+from ...histories.pairing import Pairing
+from ...histories.values import Value, identities
+from ...specs.model import Call, Model, acknowledgements, is_pure, is_shipped, model_name, shard_of
+from .direct.values import place_of
 
 NEVER: Final = 2**63 - 1
 """Where a pending operation ends."""
@@ -24,7 +26,7 @@ NEVER: Final = 2**63 - 1
 Integers = npt.NDArray[np.int64]
 
 
-class Form(msgspec.Struct, frozen=True):
+class Form(msgspec.Struct, frozen=True, gc=False):
     """What was asked and what came of it; two operations of one form are interchangeable.
 
     Attributes:
@@ -46,11 +48,14 @@ BARRIER: Final = Form(Call(""), MISSING)
 class Forms:
     """The distinct forms of a history, numbered in the order in which they are met."""
 
-    def __init__(self, model: Model[Any]) -> None:
-        self.model = model
-        self.pure: list[bool] = []
-        self._forms: list[Form] = []
-        self._codes: dict[Any, int] = {}
+    def __init__(self, model: Model[Any], distinct: Iterable[Form] = ()) -> None:
+        self.model, self._forms = model, [*distinct]
+        rule = getattr(model, "is_pure", lambda *_: False)
+        self.pure = [form.result is not MISSING and bool(rule(form.call, form.result)) for form in self._forms]
+
+    @cached_property
+    def _codes(self) -> dict[Any, int]:
+        return {_key(form): code for code, form in enumerate(self._forms)}
 
     def __len__(self) -> int:
         return len(self._forms)
@@ -63,22 +68,10 @@ class Forms:
 
     def code(self, form: Form) -> int:
         """The number of a form."""
-        call = form.call
-        answer = None if isinstance(form.result, Missing) else (identity(form.result),)
-        key = (
-            call.action,
-            identity(call.key),
-            identity(call.argument),
-            call.process,
-            answer,
-            form.optional,
-            form is BARRIER,
-        )
-        code = self._codes.get(key)
-        if code is None:
-            code = self._codes[key] = len(self._forms)
+        code = self._codes.setdefault(_key(form), len(self._forms))
+        if code == len(self._forms):
             self._forms.append(form)
-            self.pure.append(not isinstance(form.result, Missing) and is_pure(self.model, call, form.result))
+            self.pure.append(not isinstance(form.result, Missing) and is_pure(self.model, form.call, form.result))
         return code
 
     def pending(self, code: int) -> int:
@@ -88,6 +81,19 @@ class Forms:
     def optional(self, code: int) -> int:
         """The same call, of which nobody knows or cares whether it took effect."""
         return self.code(Form(self._forms[code].call, MISSING, optional=True))
+
+
+def _key(form: Form) -> tuple[Any, ...]:
+    call = form.call
+    return call.action, identities((call.key, call.argument, form.result)), call.process, form.optional, form is BARRIER
+
+
+def is_told_whole(model: Model[Any], forms: Iterable[Form]) -> bool:
+    """Whether the touches, shifts or row of a model say all that it does. They take each acknowledgement for a usual one."""
+    known = acknowledgements(model)
+    told = {(form.call.action, type(form.result)) for form in forms if form.result is not MISSING}
+    usual = hasattr(model, "accepts") or all(kind is type(known[action]) for action, kind in told if action in known)
+    return usual and is_shipped(model) and getattr(model, "tells_all", True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,62 +161,74 @@ def prepare(history: History, model: Model[Any]) -> Prepared:
         MalformedHistory: an argument that the action does not take, an operation that must say its result and does not; or
             no history at all.
     """
-    forms = Forms(model)
-    form, failed = _forms_of(history, model, forms)
-    kept = np.flatnonzero(~failed)
-    shards = _shards(history.pairing, history.columns.index, form, kept, forms)
+    columns, pairing = history.columns, history.pairing
+    if not len(pairing):
+        return Prepared(model, Forms(model), (), 0)
+    kind = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], columns.kind[pairing.completion])
+    try:
+        forms, form = _forms_of(history, model, kind)
+    except MalformedHistory:
+        for operation in history.operations:
+            _must_fit(history, model, operation)
+        raise
+    kept = np.flatnonzero(kind != CODES[Kind.FAIL])
+    shards = _shards(pairing, columns.index, form, kept, forms)
     return Prepared(model, forms, tuple(shards), failed=len(form) - len(kept))
 
 
-def _forms_of(history: History, model: Model[Any], forms: Forms) -> tuple[Integers, npt.NDArray[np.bool_]]:
-    """The code of the form of each operation, and whether it failed. Objects are made for distinct ones only."""
-    columns, pairing = history.columns, history.pairing
-    kind = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], columns.kind[pairing.completion])
-    told = (
-        columns.action[pairing.invocation],
-        columns.key[pairing.invocation],
-        columns.value[pairing.invocation],
-        np.where(kind == CODES[Kind.OK], columns.value[pairing.completion], ABSENT),
-        np.where(pairing.ended == ABSENT, ABSENT, kind),
-        columns.process[pairing.invocation] if getattr(model, "by_process", False) else np.zeros_like(kind),
-    )
-    first, which = _distinct(told)
-    examples = operations(
-        columns,
-        Pairing(
-            invocation=pairing.invocation[first],
-            completion=pairing.completion[first],
-            began=pairing.began[first],
-            ended=pairing.ended[first],
-            remarks=(),
-        ),
-    )
-    codes = [forms.code(_form(history, model, example)) for example in examples]
-    return np.array(codes, dtype=np.int64)[which], kind == CODES[Kind.FAIL]
+def _forms_of(history: History, model: Model[Any], kind: Integers) -> tuple[Forms, Integers]:
+    """The forms, and the code of that of each operation. Objects are made for distinct ones only.
+
+    Raises:
+        MalformedHistory: some operation does not fit the model; `_must_fit` tells which.
+    """
+    columns, pairing, known = history.columns, history.pairing, acknowledgements(model)
+    is_ok, action = kind == CODES[Kind.OK], columns.action[pairing.invocation]
+    answered = np.where(is_ok, columns.value[pairing.completion], ABSENT)
+    told = np.concatenate(([ABSENT], columns.key[pairing.invocation], columns.value[pairing.invocation], answered))
+    used, codes = numbered(told)  # a part of a history has the values of the whole
+    values = [MISSING, *map(columns.values.__getitem__, used[1:].tolist()), None, *known.values()]
+    key, argument, result = np.split(codes[1:], 3)
+    key[key == 0] = argument[argument == 0] = place_of(None, values)
+    is_silent = is_ok & ((result == 0) | (result == argument))
+    for code, name in enumerate(columns.actions):
+        if name in known:
+            result[is_silent & (action == code)] = place_of(known[name], values)
+    is_cut_off, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), getattr(model, "by_process", False)
+    process = columns.process[pairing.invocation] if by_process else np.zeros_like(kind)
+    first, which = _distinct((action, key, argument, result, is_cut_off, process))
+
+    def of(table: Sequence[Any], codes: Any) -> Iterator[Any]:
+        return map(table.__getitem__, codes[first].tolist())
+
+    if np.any(is_ok & (result == 0)) or {*of(columns.actions, action)}.difference(model.actions):
+        raise MalformedHistory("an operation does not fit the model")
+    processes = of(columns.processes if by_process else [None], process)
+    calls = [*map(Call, of(columns.actions, action), of(values, key), of(values, argument), processes)]
+    if (examine := getattr(model, "examine", None)) is not None:
+        for call in calls:
+            examine(call)
+    return Forms(model, map(Form, calls, of(values, result), is_cut_off[first].tolist())), which
 
 
 def _distinct(told: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
     """Where each distinct row of these columns is met first, in that order; and for every row, which of them it is."""
     rows = np.zeros(len(told[0]), dtype=np.int64)
     for column in told:
-        shifted = column.astype(np.int64) - int(column.min(initial=0))
-        _, rows = np.unique(rows * (int(shifted.max(initial=0)) + 1) + shifted, return_inverse=True)
+        size = int(column.max()) + 1
+        if (int(rows.max()) + 1) * size > NEVER:
+            _, rows = np.unique(rows, return_inverse=True)
+        rows = rows * size + column
     _, first, which = np.unique(rows, return_index=True, return_inverse=True)
-    order = np.argsort(first)
-    rank = np.empty_like(order)
-    rank[order] = np.arange(len(order))
-    return first[order], rank[which]
+    in_order, which = numbered(which)
+    return first[in_order], which
 
 
 def _shards(pairing: Pairing, index: Integers, form: Integers, kept: Integers, forms: Forms) -> Iterator[Shard]:
     """The operations that are kept, object by object, objects in the order of their first operation."""
-    names: dict[Any, int] = {}
     shard_by_form = [shard_of(forms.model, each.call) for each in forms]
-    object_by_form = np.array(
-        [names.setdefault(identity(shard), len(names)) for shard in shard_by_form], dtype=np.int64
-    )
-    first, which = _distinct((object_by_form[form[kept]],))
-    rows = kept[np.argsort(which, kind="stable")]
+    first, which = numbered(Table().codes(shard_by_form)[form[kept]])
+    rows = kept[sorted_by(which)]
     ends = np.where(pairing.ended == ABSENT, NEVER, pairing.ended)
     bounds = np.cumsum(np.bincount(which, minlength=len(first)))[:-1]
     for mine in np.split(rows, bounds) if len(rows) else ():
@@ -223,7 +241,7 @@ def _shards(pairing: Pairing, index: Integers, form: Integers, kept: Integers, f
         )
 
 
-def _form(history: History, model: Model[Any], operation: Operation) -> Form:
+def _must_fit(history: History, model: Model[Any], operation: Operation) -> None:
     if operation.action not in model.actions:
         raise UsageError(
             f"the model {model_name(model)} has no action {operation.action!r}, which process {operation.process} "
@@ -235,7 +253,7 @@ def _form(history: History, model: Model[Any], operation: Operation) -> Form:
             examine(call_of(model, operation))
         except MalformedHistory as problem:
             raise problem.located(**history.where(operation.invocation)) from problem
-    return form_of(history, model, operation)
+    answer_of(history, model, operation)
 
 
 def form_of(history: History, model: Model[Any], operation: Operation) -> Form:

@@ -66,6 +66,7 @@ class Found(msgspec.Struct, frozen=True):
         decided: whether everything was looked at; if not, the events before the completion of `stuck` are verified.
         ends: the codes of the states in which configurations were stuck there, sorted; none where there is an order.
         stretch: where there is no order: a part that proves so, if one is known.
+        is_repaired: whether it was decided by repairing an order, and not by a search.
     """
 
     order: Sequence[int] | npt.NDArray[np.uint32] | None
@@ -74,6 +75,7 @@ class Found(msgspec.Struct, frozen=True):
     decided: bool
     ends: Sequence[int] = ()
     stretch: Stretch | None = None
+    is_repaired: bool = False
 
     @property
     def refuted(self) -> bool:

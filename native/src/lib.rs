@@ -15,6 +15,7 @@ pub mod linearizability;
 pub mod parted;
 pub mod parts;
 pub mod precedence;
+pub mod repair;
 pub mod views;
 pub mod writers;
 
@@ -31,9 +32,11 @@ mod _core {
     #[pymodule_export]
     use crate::bindings::events::{code_lines, pair_in_turn, Texts};
     #[pymodule_export]
-    use crate::bindings::linearizability::{search_cells, search_model};
+    use crate::bindings::linearizability::{search_cells, search_model, search_sums};
     #[pymodule_export]
     use crate::bindings::parts::split_texts;
+    #[pymodule_export]
+    use crate::bindings::repair::repair_orders;
     #[pymodule_export]
     use crate::bindings::views::causal_views;
 }

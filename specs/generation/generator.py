@@ -44,7 +44,7 @@ class PlayedStage:
     def __init__(self, order: Order, source: np.random.RandomState) -> None:
         self._order, self._random = order, source
         self._workload = WORKLOADS[order.model]
-        self._objects = Objects(model_named(order.model, initial=self._workload.initial))
+        self._objects = Objects(model_named(order.model, initial=order.initial))
         self._things: list[Value] = list(range(order.things)) if order.things > 1 else [None]
         self._names = list(range(order.processes))
         self._open: list[tuple[Call, Any, int] | None] = [None] * order.processes
@@ -208,13 +208,13 @@ def _played(stage: PlayedStage, operations: int) -> Iterator[bytes]:
 
 
 def _header(order: Order, event: int) -> Header:
-    named = {"model", "seed", "anomaly"}  # these stand in the header or in `planted`
+    named = {"model", "seed", "size", "anomaly"}  # these stand in the header or in `planted`
     about: dict[str, Value] = {
         "generated": Map({name: value for name, value in msgspec.structs.asdict(order).items() if name not in named})
     }
     if order.anomaly:
         about["planted"] = Map({"anomaly": order.anomaly, "event": event})
-    return Header(model=order.model, seed=order.seed, initial=WORKLOADS[order.model].initial, extra=Map(about))
+    return Header(model=order.model, seed=order.seed, initial=order.initial, extra=Map(about))
 
 
 def _source(seed: int) -> np.random.RandomState:

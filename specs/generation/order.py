@@ -7,8 +7,13 @@ from typing import Final
 import msgspec
 
 from ...histories.errors import UsageError, no_such
+from ...histories.event import Missing
+from ...histories.values import Value
 from ..objects.registry import MODELS
 from .planting import SCENES, TWO_THINGS
+from .workloads import WORKLOADS
+
+SIZED: Final = ("blocking-queue", "bounded-queue", "lru-cache", "relaxed-queue", "semaphore")
 
 ACTORS: Final = 3
 """How many processes a scene needs."""
@@ -26,6 +31,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
         pending: the share of operations whose outcome nobody knows.
         failing: the share of operations that fail.
         anomaly: what is planted in the middle; "" for nothing.
+        size: the room of a queue or cache, the permits of a semaphore, the k of a relaxed queue; None: as the model has it.
         seed: of all luck.
     """
 
@@ -37,6 +43,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     pending: float = 0.0
     failing: float = 0.0
     anomaly: str = ""
+    size: int | None = None
     seed: int = 0
 
     def __post_init__(self) -> None:
@@ -52,8 +59,17 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
             raise UsageError("operations, processes, keys and values are at least 1")
         if self.anomaly in TWO_THINGS and self.things < 2:
             raise UsageError(f"{self.anomaly} needs 2 keys")
+        if self.size is not None and (self.model not in SIZED or self.size < 1):
+            raise UsageError(f"a size is at least 1, and is for {', '.join(SIZED)}")
+        if self.anomaly == "out-of-order" and self.size and (self.size > 1) == (self.model == "relaxed-queue"):
+            raise UsageError(f"no 'out-of-order' fits a {self.model} of size {self.size}; plant a 'duplicate'")
         if min(self.pending, self.failing) < 0 or self.pending + self.failing > 1:
             raise UsageError("the shares of pending and of failing operations are between 0 and 1, and so is their sum")
+
+    @property
+    def initial(self) -> Value | Missing:
+        """What the header says of the start of objects."""
+        return WORKLOADS[self.model].initial if self.size is None else self.size
 
     @property
     def things(self) -> int:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import ClassVar
 
 from ...histories.errors import MalformedHistory
@@ -15,6 +15,7 @@ class Bag(Queue):
     """A queue without an order: `enqueue` adds its argument, `dequeue` takes any element, and `peek` shows any."""
 
     name: ClassVar = "bag"
+    ends: ClassVar[Mapping[str, int]] = {}
 
     @property
     def acts_as(self) -> ActsAs | None:

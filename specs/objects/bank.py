@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from functools import cached_property
 from typing import ClassVar, NamedTuple, cast
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, to_json
-from ..model import Call
+from ..model import NO_SUCH_SUM, Call, Shift
 
 
 class Transfer(NamedTuple):
@@ -87,6 +88,30 @@ class Bank:
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
         """Balances do not show what was moved."""
         return ()
+
+    @cached_property
+    def _began(self) -> dict[str, int]:
+        return cast("dict[str, int]", dict(self.initial()))
+
+    def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
+        """What is moved and what that needs, or what is read."""
+        began = self._began
+        if call.action == "transfer":
+            source, target, amount = asked_for(call)
+            if amount <= 0 or source not in began or target not in began:
+                yield NO_SUCH_SUM
+            elif result is False:
+                yield Shift([*began].index(source), most=amount - 1 - began[source])
+            else:
+                moved = amount * (source != target)
+                yield Shift([*began].index(source), -moved, least=amount - began[source])
+                yield Shift([*began].index(target), moved)
+        elif isinstance(result, Map) and len(result) == len(began):
+            for place, (account, first) in enumerate(began.items()):
+                balance = result.get(account)
+                yield Shift(place, 0, balance - first, balance - first) if type(balance) is int else NO_SUCH_SUM
+        elif result is not MISSING:
+            yield NO_SUCH_SUM
 
     def leaves(self, call: Call, result: Value) -> Iterator[Map]:
         """A read tells all balances."""

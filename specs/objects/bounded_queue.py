@@ -8,7 +8,7 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import Call
+from ..model import AsRow, Call
 from .queue import Queue, Waiting
 
 
@@ -30,6 +30,11 @@ class BoundedQueue(Queue):
             )
         super().__init__()
         self._room = initial
+
+    @property
+    def as_row(self) -> AsRow:
+        """A queue, with its room."""
+        return AsRow(self.ends, self._room if isinstance(self._room, int) else 0, waits=isinstance(self, BlockingQueue))
 
     def starting(self, value: Value) -> BoundedQueue:
         """The same queue, with room for so many elements unless it was told for how many."""

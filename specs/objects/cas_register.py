@@ -45,7 +45,9 @@ class CasRegister(Register):
         """A cas that is not refused finds one value, and leaves another."""
         if call.action != "cas":
             yield from super().touches(call, result)
-        elif result is not False:
+        elif result is False:
+            yield Touch(missed=old_and_new(call)[0])
+        else:
             yield Touch(None, *old_and_new(call))
 
     def puts(self, call: Call) -> tuple[Value, ...]:

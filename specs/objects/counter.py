@@ -9,7 +9,7 @@ from typing import ClassVar, Final, Self
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import ActsAs, Call
+from ..model import NO_SUCH_SUM, ActsAs, Call, Shift
 
 
 class Counter:
@@ -70,6 +70,15 @@ class Counter:
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
         """A sum does not show what was added."""
         return ()
+
+    def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
+        """What is added, or read."""
+        if call.action == "add":
+            yield Shift(added=_added(call))
+        elif type(result) is int:
+            yield Shift(least=result - self.initial(), most=result - self.initial())
+        elif result is not MISSING:
+            yield NO_SUCH_SUM
 
     def leaves(self, call: Call, result: Value) -> Iterator[int]:
         """A read tells the sum."""

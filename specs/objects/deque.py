@@ -16,6 +16,7 @@ class Deque(Queue):
     name: ClassVar = "deque"
     actions: ClassVar = frozenset({"push_front", "push_back", "pop_front", "pop_back"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"push_front": None, "push_back": None}
+    ends: ClassVar[Mapping[str, int]] = {"push_front": 0, "push_back": 1, "pop_front": 0, "pop_back": 1}
 
     def step(self, state: Waiting, call: Call) -> Iterator[tuple[Waiting, Value]]:
         """The row afterwards, and the answer."""

@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar, TypeAlias
+from functools import cached_property
+from typing import ClassVar, Final, TypeAlias
 
 import msgspec
 
+from ...histories.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Value, freeze, to_json
-from ..model import ActsAs, Call
+from ..model import NEVER_SO, ActsAs, Call, Touch
 
 Elements: TypeAlias = frozenset[str]
 """As JSON, so that 1 and true are two elements."""
+
+TOUCHED_MAX: Final = 64
+"""Of so many elements that come and go a read tells that they are away; of more, that would be longer than the history."""
 
 
 class ElementSet:
@@ -31,6 +36,7 @@ class ElementSet:
 
     def __init__(self, initial: Value | Missing = MISSING, *, tells: bool = False) -> None:
         self._initial, self._tells, self._apart = initial, tells, False
+        self._coming: list[str] | None = None
 
     def starting(self, value: Value) -> ElementSet:
         """The same set, with these elements at first unless it was told which."""
@@ -40,6 +46,11 @@ class ElementSet:
         """The same set; where nobody reads all of it, each element is an object of its own."""
         found = ElementSet(self._initial, tells=self._tells)
         found._apart = not history.columns.does({"read"}).any()
+        columns = history.columns
+        added = {*columns.value[columns.does({"add"})].tolist()}
+        if found._apart or len(added) <= TOUCHED_MAX:
+            named = (None if code == ABSENT else columns.values[code] for code in added if not found._apart)
+            found._coming = sorted({*map(to_json, named), *self.initial()})
         return found
 
     def shard(self, call: Call) -> Value:
@@ -95,6 +106,34 @@ class ElementSet:
     def puts(self, call: Call) -> tuple[Value, ...]:
         """What an addition puts in."""
         return (call.argument,) if call.action == "add" else ()
+
+    @property
+    def tells_all(self) -> bool:
+        """Whether a read touches the elements that are away, too."""
+        return self._coming is not None
+
+    @cached_property
+    def _began(self) -> Elements:
+        return self.initial()
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """Each element is a cell: null while it is there or away as at first, and else 1."""
+
+        def held(element: str, is_there: object) -> Value:
+            return None if is_there is (element in self._began) else 1
+
+        element, adds = to_json(call.argument), call.action == "add"
+        if call.action in self.acknowledgements:
+            says = self._tells and isinstance(result, bool)
+            yield Touch(element, held(element, result is not adds) if says else MISSING, held(element, adds))
+        elif call.action == "contains" and result is not MISSING:
+            yield Touch(element, held(element, result)) if isinstance(result, bool) else NEVER_SO
+        elif result is not MISSING:
+            shown = dict.fromkeys(map(to_json, self.shows(call, result)), True)
+            if len(shown) < len(self.shows(call, result)):
+                yield NEVER_SO
+            for each, is_there in (dict.fromkeys(self._coming or (), False) | shown).items():
+                yield Touch(each, held(each, is_there))
 
     def leaves(self, call: Call, result: Value) -> Iterator[Elements]:
         """A read tells all elements."""

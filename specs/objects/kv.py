@@ -108,7 +108,9 @@ class KeyValue:
                 yield Touch(left=self._read(call.argument))
             case "delete":
                 yield Touch(left=self.absent_reads)
-            case "cas" if result is not False:
+            case "cas" if result is False:
+                yield Touch(missed=old_and_new(call)[0])
+            case "cas":
                 old, new = old_and_new(call)
                 yield Touch(found=old, left=self._read(new))
 

@@ -61,9 +61,14 @@ class LruCache:
         """What is found."""
         return (result,) if call.action == "get" and result is not None else ()
 
+    @property
+    def tells_all(self) -> bool:
+        """What is touched does not tell which keys go for lack of room."""
+        return isinstance(self._room, Missing)
+
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
         """Whatever the room is, a value that a get did not find stays away."""
-        if call.action == "get" and result is not None:
+        if call.action == "get" and (result is not None or self.tells_all):
             yield Touch(call.key, found=result)
         else:
             yield Touch(call.key, left=call.argument if call.action == "put" else None)

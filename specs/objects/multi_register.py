@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, ClassVar, Final, TypeAlias, cast
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
-from ..model import Call, Touch
+from ..model import NEVER_SO, Call, Touch
 from .cell import present
 from .pages import Registers
 
@@ -151,16 +151,20 @@ class MultiRegister:
         """What every register holds at first."""
         return present(self._initial)
 
-    def touches(self, call: Call, result: Value | Missing) -> Iterable[Touch]:
-        """For each register: what was read before the transaction wrote to it, and what it wrote last."""
-        is_known = not isinstance(result, Missing)
-        touched: dict[Any, Touch] = {}
-        for action, key, value in cast("tuple[Step, ...]", result) if is_known else steps_of(call):
+    def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
+        """What was read before the transaction wrote to a register, and what it wrote last."""
+        is_known = result is not MISSING
+        written: dict[Any, Touch] = {}
+        for action, key, value in cast("tuple[Step, ...]", result if is_known else call.argument):
             if action in WRITES:
-                touched[identity(key)] = touched.get(identity(key), Touch(key))._replace(left=value)
+                written[identity(key)] = Touch(key, MISSING, value)
             elif is_known and not (value is None and self._skips_null):
-                touched.setdefault(identity(key), Touch(key, found=value))
-        return touched.values()
+                own = written.get(identity(key)) if written else None
+                if own is None:
+                    yield Touch(key, value)
+                elif not same(own.left, value):
+                    yield NEVER_SO
+        yield from written.values()
 
     def explain(self, state: Registers, call: Call) -> str:
         """What it would have read, in words."""

@@ -7,7 +7,7 @@ from typing import ClassVar
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import Call
+from ..model import NO_SUCH_SUM, Call, Shift
 
 
 class Multiset:
@@ -41,6 +41,15 @@ class Multiset:
     def is_pure(self, call: Call, result: Value) -> bool:
         """To count changes nothing, nor does a removal that was refused."""
         return call.action == "count" or result is False
+
+    def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
+        """What is added or removed, or counted."""
+        if call.action == "add":
+            yield Shift(added=1)
+        elif call.action == "remove":
+            yield Shift(most=0) if result is False else Shift(added=-1, least=1)
+        elif result is not MISSING:
+            yield Shift(least=result, most=result) if type(result) is int else NO_SUCH_SUM
 
     def explain(self, state: int, call: Call) -> str:
         """How often the element is there, in words."""

@@ -8,7 +8,7 @@ from typing import ClassVar, Final, Self, TypeAlias
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, identity, to_json
-from ..model import ActsAs, Call
+from ..model import ActsAs, AsRow, Call
 
 Waiting: TypeAlias = tuple[Value, ...]
 
@@ -28,6 +28,7 @@ class Queue:
     name: ClassVar = "queue"
     actions: ClassVar = frozenset({"enqueue", "dequeue", "peek"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"enqueue": None}
+    ends: ClassVar[Mapping[str, int]] = {"enqueue": 1, "dequeue": 0, "peek": 0}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         if not isinstance(initial, Missing | tuple):
@@ -38,6 +39,11 @@ class Queue:
     def acts_as(self) -> ActsAs | None:
         """It is decided without a search where nothing waits at first."""
         return self._kind(IN_WORDS_OF_QUEUES)
+
+    @property
+    def as_row(self) -> AsRow | None:
+        """Where elements come and go, if none waits at first."""
+        return AsRow(self.ends) if self.ends and not self.initial() else None
 
     def _kind(self, words: Mapping[str, str]) -> ActsAs | None:
         return None if self.initial() else ActsAs(self.name, words)
@@ -118,6 +124,7 @@ class Stack(Queue):
     name: ClassVar = "stack"
     actions: ClassVar = frozenset({"push", "pop", "peek"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"push": None}
+    ends: ClassVar[Mapping[str, int]] = dict.fromkeys(actions, 1)
 
     @property
     def acts_as(self) -> ActsAs | None:

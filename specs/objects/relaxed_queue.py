@@ -8,7 +8,8 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from .queue import Queue, Waiting
+from ..model import ActsAs, AsRow
+from .queue import IN_WORDS_OF_QUEUES, Queue, Waiting
 
 
 class RelaxedQueue(Queue):
@@ -25,6 +26,16 @@ class RelaxedQueue(Queue):
             raise MalformedHistory(f"a {self.name} starts with its k, a number from 1, and {to_json(initial)} is none")
         super().__init__()
         self._k = initial
+
+    @property
+    def acts_as(self) -> ActsAs | None:
+        """With a k of 1 it is a queue."""
+        return ActsAs(Queue.name, IN_WORDS_OF_QUEUES) if self.as_row.reach == 1 else None
+
+    @property
+    def as_row(self) -> AsRow:
+        """A queue, with its k."""
+        return AsRow(self.ends, reach=self._k if isinstance(self._k, int) else 1)
 
     def starting(self, value: Value) -> RelaxedQueue:
         """The same queue, with this k unless it was told its own."""

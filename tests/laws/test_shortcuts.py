@@ -1,8 +1,8 @@
-"""The shortcuts of the search say what the search says without them.
+"""Repairs and other shortcuts say what the search says without them, in the same steps in both engines.
 
     UPHELD_LAWS=long pytest tests/laws/test_shortcuts.py
 
-judges 3,000 histories of each model.
+judges 3,000 histories of each model, and 75 long ones.
 """
 
 from __future__ import annotations
@@ -13,17 +13,22 @@ from random import Random
 
 import pytest
 
+from upheld import native, read_history
 from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.linearizability.conditions import under
 from upheld.checkers.linearizability.engine import engine_for
 from upheld.checkers.linearizability.prepare import prepare
+from upheld.checkers.linearizability.repair import counter_example, facts_of
 from upheld.checkers.linearizability.shortcuts import attempts, searched
 from upheld.checkers.linearizability.witness import Witness, fault_in
-from upheld.checkers.verdict import Refuted, word
+from upheld.checkers.verdict import Refuted, Upheld, word
 from upheld.histories.event import Kind
 from upheld.specs.generation.execution import Objects
+from upheld.specs.generation.generator import generate
+from upheld.specs.generation.order import Order
 from upheld.specs.generation.workloads import WORKLOADS
 from upheld.specs.model import Call, started
+from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 from upheld.testing.execution import Execution, Use
 
@@ -92,3 +97,92 @@ def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(nam
     plain = words()
     monkeypatch.setattr(attempts, "_short", lambda shard: len(shard) // 2 + 1)
     assert words() == plain
+
+
+LONG = HISTORIES // 40
+REPAIRED = ["cas-register", "kv", "lossy-map", "multi-register", "set", "queue", "stack", "deque", *STARTS]
+CROWDED = [
+    {"model": "kv"},
+    {"model": "cas-register", "values": 5},
+    {"model": "multi-register"},
+    {"model": "deque"},
+    {"model": "bounded-queue", "size": 4},
+    {"model": "relaxed-queue", "size": 3},
+]
+
+
+def repaired(history, model):
+    """Of each shard, after it was seen that the engines agree, and that an order is one by the model."""
+    case = prepare(history, started(model, history))
+    facts = facts_of(case.model, [*case.forms], "nothing")
+    if not all(facts.apply_to(shard.form) for shard in case.shards):
+        return case, facts, []
+    asked = [(shard, 100_000) for shard in case.shards]
+    found = engine_for(case, "pure").repair(facts, asked)
+    assert [
+        each._replace(order=[*each.order]) for each in engine_for(case, native.ENGINE).repair(facts, asked)
+    ] == found
+    if facts.is_exact and all(each.stuck is None for each in found):
+        orders = [(shard.name, shard.invocation[each.order]) for shard, each in zip(case.shards, found, strict=True)]
+        assert fault_in(Witness(history, orders), history, model) is None
+    return case, facts, found
+
+
+def generated(folder, **order):
+    path = folder / "history.jsonl"
+    path.write_bytes(b"".join(generate(Order(**order))))
+    return read_history(path)
+
+
+@pytest.mark.parametrize("name", [*REPAIRED, "set that tells"])
+def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_search_refutes(name) -> None:
+    kind, met = name.split()[0], Tally()
+    model = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial))
+    model = ElementSet((1, 2), tells=True) if name == "set that tells" else model
+    for seed in range(HISTORIES):
+        case, facts, found = repaired(history_of(name, model, Random(seed)), model)
+        for shard, each in zip(case.shards, found, strict=False):
+            met["order" if each.stuck is None else "proof" if each.proof else "nothing"] += 1
+            if each.proof:
+                part = counter_example(shard, facts, each)
+                searched = engine_for(case, None).search([shard, shard.only(part)] if part else [shard])
+                assert all(one.refuted for one in searched), seed
+    assert met.keys() == {"order", "proof"}
+
+
+@pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])
+def test_the_engines_take_the_same_steps_among_many_clients_of_which_some_hear_no_answer(order, tmp_path) -> None:
+    for seed in range(LONG):
+        history = generated(tmp_path, **order, operations=400, processes=16, pending=0.2, seed=seed)
+        assert all(each.stuck is None for each in repaired(history, MODELS[order["model"]]())[2])
+
+
+@pytest.mark.parametrize("takes", [["pop_front"], ["pop_back"], ["pop_front", "pop_back"]], ids=" ".join)
+def test_a_row_that_grows_long_has_its_order(takes) -> None:
+    for seed in range(LONG):
+        dice, model = Random(seed), MODELS["deque"]()
+        adds = [Call(dice.choice(("push_back", "push_back", "push_front")), None, each) for each in range(300)]
+        calls = [add if dice.random() * 300 > at else Call(dice.choice(takes)) for at, add in enumerate(adds)]
+        endings = [dice.choice((*[Kind.OK] * 20, Kind.INFO)) for _ in calls]
+        uses = [Use(call, *dice.choices(range(5), k=3), end, True, 0) for call, end in zip(calls, endings, strict=True)]
+        ((_, _, stuck, _),) = repaired(Execution(model, uses, 5).history(None), model)[2]
+        assert stuck is None
+
+
+@pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])
+def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(order, tmp_path) -> None:
+    asked = {**order, "operations": 1_000, "processes": 64, "pending": 0.05}
+    assert isinstance(Linearizable(steps_max=100_000).check(generated(tmp_path, **asked)), Upheld)
+    anomaly = "lost-element" if "que" in order["model"] else "stale-read"
+    verdict = Linearizable(steps_max=100_000).check(generated(tmp_path, **asked, anomaly=anomaly))
+    assert isinstance(verdict, Refuted)
+    assert len(verdict.anomaly.operations) <= 4
+
+
+@pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
+def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
+    model = MODELS[name](WORKLOADS[name].initial)
+    for seed in range(HISTORIES):
+        case = prepare(history_of(name, model, Random(seed)), model)
+        one, other = (engine_for(case, engine).search(case.shards) for engine in ("pure", native.ENGINE))
+        assert [(each.steps, each.stuck) for each in one] == [(each.steps, each.stuck) for each in other], seed

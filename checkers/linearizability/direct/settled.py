@@ -98,14 +98,14 @@ class Settled:
         count = np.bincount(self._columns.object[self._columns.tells], minlength=self.shards)
         return [int(count[number]) for number in range(self.shards) if self.orders[number] is not None]
 
-    def method_with(self, searched: int) -> str:
-        """How it was decided, where the search had so many objects to look at."""
+    def method_with(self, searched: int, how: str) -> str:
+        """How it was decided, where so many objects were left to another method."""
         if self.refuted is not None or not searched:
             return self.method
         return (
-            "search"
+            how
             if searched == self.shards
-            else f"{self.method}, and a search of {searched} object{'s' if searched > 1 else ''}"
+            else f"{self.method}, and a {how} of {searched} object{'s' if searched > 1 else ''}"
         )
 
     @cached_property

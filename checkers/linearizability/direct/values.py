@@ -43,8 +43,8 @@ class Values:
 
     def __init__(self, values: Sequence[Value], start: Value) -> None:
         self._values, self._start = values, start
-        self._null = _place_of(None, values)
-        self._first = self._null if start is None else _place_of(start, values)
+        self._null = place_of(None, values)
+        self._first = self._null if start is None else place_of(start, values)
         self._table: Table | None = None
         self._given: list[Integers] = []
         self._lists: list[Lists] = []
@@ -225,7 +225,7 @@ def _yes(values: Sequence[Value]) -> Integers:
     return np.array([-2 if value else -1 for value in values], dtype=np.int64)
 
 
-def _place_of(wanted: Value, values: Sequence[Value]) -> int:
+def place_of(wanted: Value, values: Sequence[object]) -> int:
     """The code of this value; Python finds 1 where true is looked for, and `same` does not."""
     at = -1
     while True:

@@ -1,4 +1,4 @@
-"""Shorter ways for a search that takes long: narrower intervals, and a start near the point where it is stuck."""
+"""Shorter ways for a search that takes long: a repaired order, and a start near the point where it is stuck."""
 
 from .attempts import Widened, searched, searched_widely
 

@@ -1,40 +1,38 @@
-"""In which order the ways are tried: a short search, the shortcuts, a long search. All share one budget of steps."""
+"""In which order the ways are tried: a repair, a short search, the shortcuts, a long search. All share one budget of steps."""
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Sequence
-from dataclasses import dataclass
 from functools import partial
 from typing import Final, NamedTuple
 
 import numpy as np
 from msgspec.structs import replace
 
+from ....histories.columns import numbered
 from ....specs.consistency.lattice import Contradiction
 from ....specs.model import is_shipped, member
-from ....specs.objects.bounded_queue import BoundedQueue
 from ....specs.objects.queue import Queue
-from ....specs.objects.relaxed_queue import RelaxedQueue
 from ...reads_from.traced import Outside
-from ..direct.operations import Core, Order
 from ..engine import Searcher, budget
-from ..prepare import Forms, Prepared, Shard
+from ..prepare import Forms, Integers, Prepared, Shard
+from ..repair import FormFacts, Repaired, counter_example, facts_of, in_turn
 from ..search import Found, Stretch, Transition
 from ..transitions import START
 from .anchors import stretches
-from .elements import Elements
-from .narrowed import contradiction, narrowed, with_origins
-from .narrowing import Intervals
-from .sources import Sources
+from .elements import overdrawn
 
 FEW: Final = 40
 """A counter-example is looked for among so many operations without a shortcut."""
 
 SOME: Final = 200
-"""Among so many, it is about the very first impossible event where a short search has found that."""
+"""So many are searched first: where that is short, their story is about the very first impossible event."""
 
 SHARES: Final = 4
 """An attempt gets one of so many parts of the steps that are left."""
+
+UNTRIED: Final = Found(None, 0, None, decided=False)
 
 
 def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_refutes: bool) -> list[Found]:
@@ -43,28 +41,47 @@ def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_ref
     Where `one_refutes`, no long search is begun once a shard has no order.
 
     Raises:
-        Contradiction: a shortcut gave an order that does not keep real time.
+        Contradiction: a repair gave an order that does not keep real time, or a proof that has an order.
     """
-    if not any(member(case.model, name) for name in ("touches", "leaves")):
+    if not any(member(case.model, name) for name in ("touches", "as_row", "leaves")):
         return engine.search(case.shards, steps_max=steps_max)
-    found = engine.search_within([(shard, min(_short(shard), budget(shard, steps_max))) for shard in case.shards])
-    hard = {
-        at: Attempts(shard, case.forms, engine, each, budget(shard, steps_max))
-        for at, (shard, each) in enumerate(zip(case.shards, found, strict=True))
-        if _is_hard(shard, each)
-    }
-    for attempts in hard.values():
-        if not attempts.found.decided or len(attempts.shard) > SOME:
-            attempts.by_cells()
+    every = [Attempts(shard, case.forms, engine, budget(shard, steps_max)) for shard in case.shards]
+    _repair([each for each in every if len(each.shard) > SOME])
+    _search(engine, [(each, min(_short(each.shard), each.remaining)) for each in every if not each.found.decided])
+    _repair([each for each in every if len(each.shard) <= SOME and not each.found.decided])
+    for attempts in every:
+        if attempts.is_hard:
             attempts.by_elements()
+            attempts.start_late()
+    is_refuted = one_refutes and any(each.found.refuted for each in every)
+    left = [each for each in every if not is_refuted and not each.found.decided and each.remaining]
+    _search(engine, [(each, each.remaining) for each in left])
+    for attempts in left:
         attempts.start_late()
-    is_refuted = one_refutes and any(each.refuted for each in (*found, *(attempts.found for attempts in hard.values())))
-    left = [each for each in hard.values() if not is_refuted and not each.found.decided and each.remaining]
-    longer = engine.search_within([(each.shard, each.remaining) for each in left]) if left else []
-    for attempts, outcome in zip(left, longer, strict=True):
+    return [each.found for each in every]
+
+
+def _search(engine: Searcher, some: Sequence[tuple[Attempts, int]]) -> None:
+    found = engine.search_within([(attempts.shard, steps) for attempts, steps in some]) if some else []
+    for (attempts, _), outcome in zip(some, found, strict=True):
         attempts.take(outcome)
-        attempts.start_late()
-    return [hard[at].found if at in hard else each for at, each in enumerate(found)]
+
+
+def _repair(some: Sequence[Attempts], outside: Outside = "nothing") -> None:
+    """Repair an order of each of these shards of one history, where the model tells how."""
+    some = [each for each in some if each.remaining]
+    if not some:
+        return
+    forms, engine = some[0].forms, some[0].engine
+    codes, dense = numbered(np.concatenate([each.shard.form for each in some]))
+    facts = facts_of(forms.model, [*map(forms.__getitem__, codes.tolist())], outside)
+    if facts is None:
+        return
+    parts = zip(some, np.split(dense, np.cumsum([len(each.shard) for each in some[:-1]], dtype=int)), strict=True)
+    asked = [(each, dataclasses.replace(each.shard, form=mine)) for each, mine in parts if facts.apply_to(mine)]
+    found = engine.repair(facts, [(shard, each.remaining // 2) for each, shard in asked])
+    for (attempts, shard), outcome in zip(asked, found, strict=True):
+        attempts.take_repair(outcome, facts, shard)
 
 
 class Widened(NamedTuple):
@@ -79,16 +96,13 @@ class Widened(NamedTuple):
 def searched_widely(shard: Shard, forms: Forms, engine: Searcher, steps_max: int, widened: Widened) -> Found:
     """What is found for the shard of such an object."""
     search = partial(engine.search_by, widened.step, widened.starts, shard, pure=widened.pure)
-    attempts = Attempts(shard, forms, engine, search(steps_max=min(_short(shard), steps_max)), steps_max, widened)
-    if _is_hard(shard, attempts.found):
-        attempts.by_cells()
+    attempts = Attempts(shard, forms, engine, steps_max, widened)
+    attempts.take(search(steps_max=min(_short(shard), steps_max)))
+    if attempts.is_hard:
+        _repair([attempts], widened.outside)
     if not attempts.found.decided and attempts.remaining:
         attempts.take(search(steps_max=attempts.remaining))
     return attempts.found
-
-
-def _is_hard(shard: Shard, found: Found) -> bool:
-    return not found.decided or (found.refuted and len(shard) > FEW)
 
 
 def _short(shard: Shard) -> int:
@@ -96,9 +110,9 @@ def _short(shard: Shard) -> int:
     return 5_000 + 8 * len(shard)
 
 
-@dataclass
+@dataclasses.dataclass
 class Attempts:
-    """One shard that a search has left open, or has refuted as a whole.
+    """One shard, on its way to an answer.
 
     Attributes:
         found: all that is known, with the steps of all attempts.
@@ -110,10 +124,15 @@ class Attempts:
     shard: Shard
     forms: Forms
     engine: Searcher
-    found: Found
     steps_max: int
     widened: Widened | None = None
     furthest: int = 0
+    found: Found = UNTRIED
+
+    @property
+    def is_hard(self) -> bool:
+        """Whether it is open, or refuted as a whole that is too long for a story."""
+        return not self.found.decided or (self.found.refuted and len(self.shard) > FEW)
 
     @property
     def remaining(self) -> int:
@@ -128,47 +147,37 @@ class Attempts:
         """Take in what a search of the whole shard has found."""
         self.found = replace(outcome, steps=self.found.steps + outcome.steps)
 
-    def by_cells(self) -> None:
-        """Look for a contradiction in who read from whom, and else for an order within the intervals that this leaves."""
-        if not self.remaining or not member(self.forms.model, "touches"):
-            return
-        outside, _, starts, _ = self._object
-        sources = Sources(self.shard, self.forms, outside)
-        intervals = Intervals(self.shard, sources, sources.reads)
-        cores = [[min(sources.unwritten, key=lambda each: int(self.shard.ended[each]))]] if sources.unwritten else []
-        cores += [] if intervals.impossible is None else [contradiction(self.shard, sources, intervals.impossible)]
-        if cores:
-            self._refute(Stretch(with_origins(self.shard, sources, min(cores, key=max)), starts))
-        elif not self.found.decided:
-            self._uphold(narrowed(self.shard, sources, intervals))
+    def take_repair(self, outcome: Repaired, facts: FormFacts, shard: Shard) -> None:
+        """Take in what a repair has found, as far as it is confirmed; `shard` is the one that it had."""
+        self.found = replace(self.found, steps=min(self.found.steps + outcome.steps, self.steps_max))
+        self.furthest = max(self.furthest, outcome.stuck or 0)
+        if part := counter_example(shard, facts, outcome):
+            if self._refute(Stretch(self.shard.only(part), self._object.starts)).order is not None and facts.is_exact:
+                raise Contradiction("no order could be repaired, and there is one of the operations that prove it")
+        elif outcome.stuck is None and not self.found.decided:
+            order = np.asarray(outcome.order, dtype=np.int64)
+            self._uphold(order if facts.is_exact else self._confirmed(order))
+        self.found = replace(self.found, is_repaired=self.found.decided)
+
+    def _confirmed(self, order: Integers) -> Integers | None:
+        """An order by the model itself; the search tries this one first."""
+        narrower = in_turn(self.shard, order)
+        outcome = self._search(Stretch(narrower, self._object.starts), self.remaining // 2)
+        self._note(narrower, outcome)
+        return None if outcome.order is None else self.shard.places(narrower.invocation[[*outcome.order]])
+
+    def _uphold(self, order: Integers | None) -> None:
+        if order is not None:
+            if np.any(self.shard.ended[order] < np.maximum.accumulate(self.shard.began[order])):
+                raise Contradiction("a repaired order does not keep real time")
+            self.found = Found(order.astype(np.uint32), self.found.steps, None, decided=True)
 
     def by_elements(self) -> None:
-        """The same for a container, by what came and went."""
-        model = self.forms.model
-        if not (self.remaining and isinstance(model, Queue) and is_shipped(model)) or model.initial():
-            return
-        elements = Elements(self.shard, self.forms)
-        if (part := elements.overdrawn()) is not None:
-            self._refute(Stretch(part, START))
-        elif isinstance(model, BoundedQueue | RelaxedQueue):
-            match elements.as_queue():
-                case Core() as core:
-                    self._refute(Stretch(elements.about(core.operations), START))
-                case Order() as order if not self.found.decided:
-                    self._uphold(elements.in_turn(order))
-
-    def _uphold(self, narrower: Shard) -> None:
-        """Search the same operations in narrower intervals; if they have an order, it is one of the shard."""
-        if self.widened is None:
-            (outcome,) = self.engine.search_within([(narrower, self.remaining // 2)])
-        else:
-            outcome = self._search(Stretch(narrower, self.widened.starts), self.remaining // 2)
-        self._note(narrower, outcome)
-        if outcome.order is not None:
-            order = self.shard.places(narrower.invocation[np.asarray(outcome.order, dtype=np.int64)])
-            if np.any(self.shard.ended[order] < np.maximum.accumulate(self.shard.began[order])):
-                raise Contradiction("narrower intervals gave an order that does not keep real time")
-            self.found = Found(order.tolist(), self.found.steps, None, decided=True)
+        """Look for an element that left a container more often than it came."""
+        model, is_told = self.forms.model, self.found.stretch or (self.found.decided and len(self.shard) <= SOME)
+        is_container = isinstance(model, Queue) and is_shipped(model) and not model.initial()
+        if is_container and self.remaining and not is_told and (part := overdrawn(self.shard, self.forms)):
+            self._refute(Stretch(self.shard.only(part), START))
 
     def start_late(self) -> None:
         """Look for a refutation near the operation at which searches were stuck, and again while they are stuck later."""

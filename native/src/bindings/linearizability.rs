@@ -7,10 +7,10 @@ use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
 use super::Integers;
-use crate::linearizability::{search, search_all, Cells, Deed, Form, Found, Memo, Shard, Table};
+use crate::linearizability::{search, search_all, Cells, Deed, Form, Found, Memo, Shard, Shifts, Sums, Table};
 
 /// The forms, beginnings and ends of a shard's operations, and how many configurations may be looked at.
-type Columns<'py> = (Integers<'py>, Integers<'py>, Integers<'py>, u64);
+pub type Columns<'py> = (Integers<'py>, Integers<'py>, Integers<'py>, u64);
 /// A linearization or None; steps; the operation that is stuck, or None; whether decided; the
 /// states in which configurations were stuck.
 type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, u64, Option<u32>, bool, Vec<u32>);
@@ -37,6 +37,21 @@ pub fn search_cells<'py>(
     Ok(found.into_iter().map(|each| answer(py, each)).collect())
 }
 
+/// Likewise of an object that is made of so many sums; see `Shifts` for `forms`.
+#[pyfunction]
+pub fn search_sums<'py>(
+    py: Python<'py>,
+    shards: Vec<Columns<'py>>,
+    pure: Vec<bool>,
+    forms: Vec<Shifts>,
+    count: usize,
+) -> PyResult<Vec<Answer<'py>>> {
+    let shards: Vec<Shard> = shards.iter().map(shard).collect();
+    let interrupted = || Python::attach(|py| py.check_signals());
+    let found = py.detach(|| search_all(&shards, &pure, 0, || Sums::new(&forms, count), interrupted))?;
+    Ok(found.into_iter().map(|each| answer(py, each)).collect())
+}
+
 /// Searches every shard of any other object, from any of the states `starts`; `step` gives the states that may follow, and
 /// is asked once per question.
 #[pyfunction]
@@ -56,7 +71,7 @@ pub fn search_model<'py>(
     Ok(found?.into_iter().map(|each| answer(py, each)).collect())
 }
 
-fn shard((form, began, ended, steps_max): &Columns) -> Shard {
+pub fn shard((form, began, ended, steps_max): &Columns) -> Shard {
     let form = form.as_array().iter().map(|&code| code as u32).collect();
     Shard { form, began: began.as_array().to_vec(), ended: ended.as_array().to_vec(), steps_max: *steps_max }
 }

@@ -13,6 +13,7 @@ pub mod edn;
 pub mod events;
 pub mod linearizability;
 pub mod parts;
+pub mod repair;
 pub mod views;
 
 type Integers<'py> = PyReadonlyArray1<'py, i64>;

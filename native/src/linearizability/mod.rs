@@ -7,14 +7,16 @@ mod cells;
 mod memo;
 mod parallel;
 mod search;
+mod sums;
 mod used;
 mod visited;
 mod window;
 
 pub use cells::{Cells, Deed, Form, Table, ANY};
 pub use memo::Memo;
-pub use parallel::search_all;
+pub use parallel::{in_parallel, search_all};
 pub use search::search;
+pub use sums::{Shifts, Sums};
 
 /// Where a pending operation ends.
 pub const NEVER: i64 = i64::MAX;

@@ -12,7 +12,8 @@ const WORTH_A_THREAD: usize = 20_000;
 /// How long the first thread sleeps between polls while it waits for others.
 const PATIENCE: Duration = Duration::from_millis(2);
 
-struct Stopped;
+/// Another thread was interrupted.
+pub struct Stopped;
 
 /// Never fails by itself, and can be stopped.
 struct Stoppable<M>(M);
@@ -26,25 +27,42 @@ impl<M: Model<Fault = Infallible>> Model for Stoppable<M> {
     }
 }
 
-/// What is found for each shard, in their order, each from the state `start`. `poll` is called now and then, on the calling thread; where it fails,
-/// everything stops.
+/// What is found for each shard, in their order, each from the state `start`.
 pub fn search_all<M: Model<Fault = Infallible>, E>(
     shards: &[Shard],
     pure: &[bool],
     start: u32,
     make_model: impl Fn() -> M + Sync,
-    mut poll: impl FnMut() -> Result<(), E>,
+    poll: impl FnMut() -> Result<(), E>,
 ) -> Result<Vec<Found>, E> {
-    let operations: usize = shards.iter().map(|shard| shard.form.len()).sum();
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    let threads = cores.min(shards.len()).min(1 + operations / WORTH_A_THREAD);
+    let operations = shards.iter().map(|shard| shard.form.len()).sum();
+    in_parallel(
+        shards,
+        operations,
+        |shard, poll| search(shard, pure, &mut Stoppable(make_model()), &[start], poll),
+        poll,
+    )
+}
+
+/// What `decide` says of each shard, in their order; all of them have so many operations. `poll` is called now and then, on the
+/// calling thread; where it fails, everything stops.
+pub fn in_parallel<S: Sync, T: Send, E>(
+    shards: &[S],
+    operations: usize,
+    decide: impl Fn(&S, &mut dyn FnMut() -> Result<(), Stopped>) -> Result<T, Stopped> + Sync,
+    mut poll: impl FnMut() -> Result<(), E>,
+) -> Result<Vec<T>, E> {
+    let threads = match shards.len().min(1 + operations / WORTH_A_THREAD) {
+        0 | 1 => 1,
+        wanted => wanted.min(thread::available_parallelism().map_or(1, usize::from)),
+    };
     let (next, stopped) = (AtomicUsize::new(0), AtomicBool::new(false));
     let work = |poll: &mut dyn FnMut() -> Result<(), Stopped>| {
         let mut found = Vec::new();
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
             let Some(shard) = shards.get(at) else { break };
-            match search(shard, pure, &mut Stoppable(make_model()), &[start], poll) {
+            match decide(shard, poll) {
                 Ok(each) => found.push((at, each)),
                 Err(Stopped) => break,
             }
