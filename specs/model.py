@@ -155,8 +155,8 @@ class Model(Protocol[S]):
     - `touches(call, result) -> Iterable[Touch]`, with `cells_start`, what cells hold at first: the cells that are read or written.
       Or `as_row: AsRow | None`. With one of these an order is repaired, which copes with many more clients than a search.
       They may allow more than `step` does, and never less. These and `leaves` are not inherited, either;
-    - of shipped models alone: `tells_all = False` where they do allow more, and `shifts(call, result) -> Iterable[Shift]`, by which
-      sums are searched in the native core;
+    - of shipped models alone: `tells_all = False` where they do allow more; `cells_room`, where only the cells are kept that were
+      used last; and `shifts(call, result) -> Iterable[Shift]`, by which sums are searched in the native core;
     - `by_process = True`: `call.process` is needed (a mutex knows its holder);
     - `name: str`: what it is called; by default the name of its class;
     - `starting(value) -> Model`: the same model with `value` for the `initial` of a history's header, or itself where it

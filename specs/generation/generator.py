@@ -49,7 +49,7 @@ class PlayedStage:
         self._names = list(range(order.processes))
         self._open: list[tuple[Call, Any, int] | None] = [None] * order.processes
         self._lines: list[str] = []
-        self._time, self._numbers = 0, 0
+        self._time, self._numbers, self._lost_releases = 0, 0, 0
         self.begun = 0
 
     def taken(self) -> bytes:
@@ -109,6 +109,10 @@ class PlayedStage:
         self._numbers -= 1
         return self._numbers
 
+    def permits(self) -> int:
+        """See `planting.Stage`; a lock that knows its holder is not released by whoever has left."""
+        return (self._order.size or 1) + (0 if getattr(self._objects.model, "by_process", False) else self._lost_releases)
+
     def _after(self, held: Any, call: Call) -> tuple[Any, Value]:
         """What an object would hold after the call if it `held` that, and the answer."""
         return next(iter(self._objects.model.step(held, call)))
@@ -166,6 +170,7 @@ class PlayedStage:
             self._tell(slot, "fail", call, '"error":"refused",')
         else:
             self._tell(slot, "info", call, '"error":"timeout",')
+            self._lost_releases += call.action == "release"
             self._names[slot] += len(self._names)
 
     def _tell(self, slot: int, kind: str, call: Call, more: str) -> None:

@@ -41,6 +41,10 @@ class SceneStage(Protocol):
         """A number that nobody else writes."""
         ...
 
+    def permits(self) -> int:
+        """How often a lock can be taken at most, if all releases that nobody answered take effect now."""
+        ...
+
 
 Scene: TypeAlias = Callable[[SceneStage], None]
 
@@ -159,6 +163,42 @@ def waiting(put: str, take: str, *, first_comes_first: bool) -> dict[str, Scene]
     return {"duplicate": duplicate, "phantom": phantom, "lost-element": lost_element, "out-of-order": out_of_order}
 
 
+def double_acquire(stage: SceneStage) -> None:
+    """A lock is given out again and again, and nobody has released it."""
+    for turn in range(stage.permits() + 1):
+        stage.ask(turn % 2, "acquire", told=True)
+
+
+def uncounted(stage: SceneStage) -> None:
+    """An element is added, and then is there no times."""
+    element = stage.number()
+    stage.ask(0, "add", element)
+    stage.ask(1, "count", element, told=0)
+
+
+def same_offset(stage: SceneStage) -> None:
+    """Two entries are appended at one offset."""
+    stage.ask(1, "append", stage.number(), told=stage.ask(0, "append", stage.number()))
+
+
+def same_id(stage: SceneStage) -> None:
+    """Two are given one id."""
+    stage.ask(1, "generate", told=stage.ask(0, "generate"))
+
+
+def stale_entry(stage: SceneStage) -> None:
+    """A cache answers what had been replaced before."""
+    old = stage.number()
+    stage.ask(0, "put", old)
+    stage.change(1)
+    stage.ask(2, "get", told=old)
+
+
+def never_added(stage: SceneStage) -> None:
+    """Somebody waits for an element, and gets one that nobody added."""
+    stage.ask(1, "dequeue", told=stage.number())
+
+
 TWO_THINGS: Final = frozenset({"overwritten-read"})
 """The anomalies that only show with two objects."""
 
@@ -173,8 +213,7 @@ _READ: Final[Mapping[str, Scene]] = {**_COUNTED, "thin-air-read": thin_air_read}
 
 _QUEUED: Final = waiting("enqueue", "dequeue", first_comes_first=True)
 
-_LOCKED: Final[Mapping[str, Scene]] = {}
-"""A release that is pending explains whatever a lock does next."""
+_LOCKED: Final[Mapping[str, Scene]] = {"double-acquire": double_acquire}
 
 SCENES: Final[Mapping[str, Mapping[str, Scene]]] = {
     "register": _READ,
@@ -195,6 +234,11 @@ SCENES: Final[Mapping[str, Mapping[str, Scene]]] = {
     "deque": waiting("push_back", "pop_front", first_comes_first=True),
     "stack": waiting("push", "pop", first_comes_first=False),
     **dict.fromkeys(("mutex", "owned-mutex", "reentrant-mutex", "fenced-mutex", "semaphore"), _LOCKED),
-    **{model: {} for model in ("set", "multiset", "log", "unique-ids", "lru-cache", "blocking-queue")},
+    "set": {"stale-read": stale_read},
+    "multiset": {"lost-element": uncounted},
+    "log": {"duplicate": same_offset},
+    "unique-ids": {"duplicate": same_id},
+    "lru-cache": {"stale-read": stale_entry},
+    "blocking-queue": {"phantom": never_added},
 }
 """The anomalies that can be planted, by model and by name; names are those of `specs.consistency` and of the checkers."""

@@ -62,16 +62,16 @@ class LruCache:
         return (result,) if call.action == "get" and result is not None else ()
 
     @property
-    def tells_all(self) -> bool:
-        """What is touched does not tell which keys go for lack of room."""
-        return isinstance(self._room, Missing)
+    def cells_room(self) -> int:
+        """For how many keys there is room; 0 for any number."""
+        return self._room if isinstance(self._room, int) else 0
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
-        """Whatever the room is, a value that a get did not find stays away."""
-        if call.action == "get" and (result is not None or self.tells_all):
-            yield Touch(call.key, found=result)
+        """A get that nobody answered had an effect only if it found something."""
+        if call.action == "put":
+            yield Touch(call.key, left=call.argument)
         else:
-            yield Touch(call.key, left=call.argument if call.action == "put" else None)
+            yield Touch(call.key, missed=None) if result is MISSING else Touch(call.key, found=result)
 
     def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
         """Which keys it keeps, in words."""

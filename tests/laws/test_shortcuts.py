@@ -106,6 +106,7 @@ CROWDED = [
     {"model": "cas-register", "values": 5},
     {"model": "multi-register"},
     {"model": "deque"},
+    {"model": "lru-cache", "size": 4, "keys": 8},
     {"model": "bounded-queue", "size": 4},
     {"model": "relaxed-queue", "size": 3},
 ]
@@ -143,11 +144,12 @@ def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_searc
         case, facts, found = repaired(history_of(name, model, Random(seed)), model)
         for shard, each in zip(case.shards, found, strict=False):
             met["order" if each.stuck is None else "proof" if each.proof else "nothing"] += 1
-            if each.proof:
+            if each.stuck is not None:
                 part = counter_example(shard, facts, each)
                 searched = engine_for(case, None).search([shard, shard.only(part)] if part else [shard])
                 assert all(one.refuted for one in searched), seed
-    assert met.keys() == {"order", "proof"}
+    assert met.keys() >= {"order", "proof"}
+    assert not met["nothing"] or name == "lru-cache"  # that a key is gone too early is left to the search
 
 
 @pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])

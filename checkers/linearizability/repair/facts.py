@@ -32,7 +32,7 @@ class FormFacts(NamedTuple):
         is_exact: whether they say all that the model does; else they allow more.
         joins: what a cell held, what was appended, and what came of that.
         start: what cells hold at first.
-        room, reach: how many elements a row holds, 0 for any number; and of how many a take may get one.
+        room, reach: how many cells or elements are kept, 0 for any number; and of how many a take may get one.
     """
 
     kind: Literal["cells", "row"]
@@ -74,13 +74,15 @@ def _tabled(count: int, whose: Integers, cell: Any, kinds: Iterable[tuple[int, A
     return np.ascontiguousarray(table[:, 1:]), np.searchsorted(table[:, 0], np.arange(count + 1))
 
 
-def _of_cells(model: Any, forms: Sequence[Form], outside: Outside) -> FormFacts:
+def _of_cells(model: Any, forms: Sequence[Form], outside: Outside) -> FormFacts | None:
     touches, values = model.touches, Table()
     by_form = [[*touches(each.call, each.result)] for each in forms]
     whose, flat = np.repeat(np.arange(len(forms)), [*map(len, by_form)]), [*chain.from_iterable(by_form)]
     names, finds, leaves, appending, misses = ([*map(attrgetter(name), flat)] for name in Touch.__struct_fields__)
     start, found, left, missed = values.code(member(model, "cells_start")), *map(values.codes, (finds, leaves, misses))
-    appends = np.array(appending, dtype=np.bool_)
+    appends, room = np.array(appending, dtype=np.bool_), member(model, "cells_room") or 0
+    if room and start in left:  # nobody can tell whether such a cell is kept
+        return None
     is_exact, joins = is_told_whole(model, forms) and outside == "nothing", list[Join]()
     if appends.any():
         is_exact &= {*map(type, values.values)} <= {str, type(None)}
@@ -97,7 +99,7 @@ def _of_cells(model: Any, forms: Sequence[Form], outside: Outside) -> FormFacts:
     )
     table, starts = _tabled(len(forms), whose, Table().codes(names), kinds)
     joined, optional = np.array(joins, dtype=np.int64).reshape(-1, 3), [form.optional for form in forms]
-    return FormFacts("cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else cells.ANY)
+    return FormFacts("cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else cells.ANY, room)
 
 
 def _joins(values: Table, appended: set[int], seen: set[int]) -> Iterator[Join]:

@@ -10,6 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ..prepare import Shard
+from .cache import PlayedCache
 from .cells import PlayedCells
 from .facts import FormFacts
 from .lineup import NONE, Lineup
@@ -57,11 +58,13 @@ def repair(shard: Shard, facts: FormFacts, steps_max: int) -> Repaired:
         [*map(facts.of, forms)],
         [*zip(shard.began.tolist(), shard.ended.clip(max=NONE).tolist(), strict=True)],
     )
-    played = (
-        PlayedCells(told, spans, facts.start, facts.joins.tolist())
-        if facts.kind == "cells"
-        else PlayedRow(told, spans, facts.room, facts.reach)
-    )
+    played: PlayedCells | PlayedRow
+    if facts.kind == "row":
+        played = PlayedRow(told, spans, facts.room, facts.reach)
+    elif facts.room:
+        played = PlayedCache(told, spans, facts.start, facts.room)
+    else:
+        played = PlayedCells(told, spans, facts.start, facts.joins.tolist())
     return _Solver(played, Lineup(spans, [facts.optional[form] for form in forms])).run(steps_max)
 
 

@@ -15,7 +15,7 @@ type Answer<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>, Vec<u32>);
 /// Repairs an order of every shard, in parallel, without the interpreter.
 ///
 /// `facts` are those of all forms, where those of each begin, and which forms may take no effect. `settings` are what cells hold
-/// at first, how much room a row has, and how far a take reaches into it.
+/// at first, how much room there is, and how far a take reaches into a row.
 #[pyfunction]
 pub fn repair_orders<'py>(
     py: Python<'py>,
@@ -30,7 +30,7 @@ pub fn repair_orders<'py>(
     check(facts.starts.len() == facts.optional.len() + 1 && facts.starts.last() == Some(&(facts.all.len() as i64)))?;
     let (start, room, reach) = settings;
     let kind = match kind {
-        "cells" => Kind::Cells { start, joins: Joins::new(table(&joins)?) },
+        "cells" => Kind::Cells { start, room, joins: Joins::new(table(&joins)?) },
         "row" => Kind::Row { room, reach },
         _ => return Err(PyKeyError::new_err(kind.to_owned())),
     };

@@ -7,9 +7,9 @@ use super::lineup::Lineup;
 use super::remedies::Remedies;
 use super::{Fact, Object, NONE};
 
-const FINDS: i64 = 0;
+pub const FINDS: i64 = 0;
 const MISSES: i64 = 1;
-const LEAVES: i64 = 2;
+pub const LEAVES: i64 = 2;
 const APPENDS: i64 = 3;
 
 /// A value that may be any, and one that nobody speaks of.

@@ -1,6 +1,7 @@
 //! An order is repaired until it explains every answer. Its definition is its twin in Python
 //! (`checkers/linearizability/repair/`), which says why it is sound; this one takes the same steps.
 
+mod cache;
 mod cells;
 mod doers;
 mod lineup;
@@ -32,7 +33,7 @@ pub struct Facts<'a> {
 
 /// What kind of object it is.
 pub enum Kind {
-    Cells { start: i64, joins: Joins },
+    Cells { start: i64, room: usize, joins: Joins },
     Row { room: usize, reach: usize },
 }
 
@@ -79,9 +80,13 @@ pub fn repair<E>(
     let place = |&at: &i64| u32::try_from(at).unwrap_or(NONE);
     let mut spans: Vec<_> = shard.began.iter().map(place).zip(shard.ended.iter().map(place)).collect();
     match kind {
-        Kind::Cells { start, joins } => {
+        Kind::Cells { start, room: 0, joins } => {
             Solver::new(cells::Cells::new(&facts, &spans, *start, joins), Lineup::new(&spans, optional))
                 .run(shard.steps_max, poll)
+        }
+        Kind::Cells { start, room, joins } => {
+            let cache = cache::Cache::new(cells::Cells::new(&facts, &spans, *start, joins), &facts, &spans, *start, *room);
+            Solver::new(cache, Lineup::new(&spans, optional)).run(shard.steps_max, poll)
         }
         Kind::Row { room, reach } => {
             Solver::new(row::Row::new(&facts, &mut spans, *room, *reach), Lineup::new(&spans, optional))
