@@ -13,13 +13,13 @@ import numpy.typing as npt
 
 from .. import native
 from .columns import ABSENT, Table, Words
-from .values import Value, to_json
+from .values import Map, Value, to_json
 
 Scalar: TypeAlias = int | str | bool | None
 PlainValue: TypeAlias = Scalar | tuple[Scalar | tuple[Scalar | tuple[Scalar, ...], ...], ...]
 """As deep as a transaction that reads lists."""
 
-PLAIN_VALUES: Final = msgspec.json.Decoder(list[PlainValue])
+PLAIN_VALUES: Final[msgspec.json.Decoder[list[Any]]] = msgspec.json.Decoder(list[PlainValue | dict[str, Scalar]])
 
 
 class NativeTable:
@@ -34,6 +34,7 @@ class NativeTable:
         assert native.core is not None
         self.texts = native.core.Texts()
         self.given: dict[int, Value] = {}
+        self._names: dict[frozenset[str], tuple[str, ...]] = {}
         self._own, self._codes = table, array("i", [ABSENT])  # the code here of each code there, from ABSENT on
         self._share()
 
@@ -60,15 +61,26 @@ class NativeTable:
         is_given = np.zeros(len(self.texts), dtype=np.bool_)
         is_given[[*self.given]] = True
         values: list[Any] = PLAIN_VALUES.decode(self.texts.array(np.where(is_given[codes], ABSENT, codes)))
+        if self._names:
+            values = [Map(each) if type(each) is dict else each for each in values]
         places = np.flatnonzero(is_given[codes])
         for place, code in zip(places.tolist(), codes[places].tolist(), strict=True):
             values[place] = self.given[code]
         return values
 
+    def _spelled(self, value: Any) -> Any:
+        """So that equal values are equal texts: a map has its names in the order of the first one with these names."""
+        if type(value) is not Map:
+            return normalize("NFC", value) if isinstance(self._own, Words) else value
+        if (names := frozenset(value)) not in self._names:
+            self._names[names] = tuple(value)
+            self.texts.know("".join(map(to_json, value)))
+        return Map({name: value[name] for name in self._names[names]})
+
     def _share(self) -> None:
         for value in self._own.values[len(self._codes) - 1 :]:
             new = len(self.texts)
-            code = self.texts.code(to_json(normalize("NFC", value) if isinstance(self._own, Words) else value))
+            code = self.texts.code(to_json(self._spelled(value)))
             self._codes.append(code)
             if code == new:
                 self.given[code] = value

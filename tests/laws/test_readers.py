@@ -47,6 +47,15 @@ def test_a_value_is_the_same_whether_the_core_or_python_meets_it_first(line, nil
     assert readers.judged(writes(line, b"[1,%b]" % nil, *legible, *legible[::-1]), {}) == "read"
 
 
+def test_maps_are_one_value_in_whichever_order_their_names_stand() -> None:
+    spellings = (b'{"a":%d,"b":"x"}', b'{ "b" : "x", "a" : %d }', b'{"\\u0061":%d,"b":"x"}', b'{"a":[%d],"b":"x"}')
+    text = writes(JSON, *(each % number for each in spellings for number in range(20)))
+    assert readers.judged(text, {}) == "read"
+    assert len({*DEFAULT_OPTIONS.read_stream(io.BytesIO(text), "maps").columns.value.tolist()}) == 40
+    for broken in (b'{"a":1,"b":2,}', b'{"a":1,"b"}', b'{"a":1,"b":2]'):
+        assert readers.judged(writes(JSON, *[b'{"a":1,"b":2}'] * 9, broken), {}) == "refused"
+
+
 @pytest.mark.skipif(native.core is None, reason="the native core is not there")
 @pytest.mark.parametrize("line", [JSON, EDN, LOG, EDN.replace(b"}", b', :key "k"}')])
 def test_the_core_reads_all_lines_of_a_long_file_that_are_plain(line) -> None:

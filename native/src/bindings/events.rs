@@ -31,6 +31,11 @@ impl Texts {
         self.0.code(text.as_bytes())
     }
 
+    /// Maps with these names in this order may be read.
+    fn know(&mut self, names: &str) {
+        self.0.maps.insert(names.into());
+    }
+
     /// One JSON array with the values of these codes; null for ABSENT.
     fn array<'py>(&self, codes: PyReadonlyArray1<'py, i64>) -> Bytes<'py> {
         let mut json = vec![b'['];

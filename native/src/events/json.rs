@@ -1,9 +1,11 @@
 //! A plain event in JSON.
 
+use rustc_hash::FxHashSet;
+
 use super::{Event, Field, DEPTH_MAX};
 use crate::edn::is_plain_number;
 
-pub(super) fn read(line: &[u8], event: &mut Event) -> Option<()> {
+pub(super) fn read(line: &[u8], event: &mut Event, maps: &FxHashSet<Vec<u8>>) -> Option<()> {
     let mut rest = Rest(line);
     rest.expect(b'{')?;
     loop {
@@ -11,7 +13,11 @@ pub(super) fn read(line: &[u8], event: &mut Event) -> Option<()> {
         let field = Field::named(rest.take_while(|byte| byte != b'"'))?;
         rest.expect(b'"')?;
         rest.expect(b':')?;
-        event.set(field, |json| rest.value(DEPTH_MAX, json))?;
+        if matches!(field, Field::Value) && rest.peek()? == b'{' {
+            event.set(field, |json| rest.map(maps, json))?;
+        } else {
+            event.set(field, |json| rest.value(DEPTH_MAX, json))?;
+        }
         if rest.expect(b',').is_none() {
             rest.expect(b'}')?;
             return rest.peek().is_none().then_some(());
@@ -67,6 +73,22 @@ impl<'a> Rest<'a> {
         }
         json.push(b']');
         self.expect(b']')
+    }
+
+    /// One without lists or maps in it, whose names are known in that order.
+    fn map(&mut self, known: &FxHashSet<Vec<u8>>, json: &mut Vec<u8>) -> Option<()> {
+        let mut names = Vec::with_capacity(64);
+        while names.is_empty() || self.peek()? == b',' {
+            json.extend_from_slice(self.take(1));
+            let begin = (self.peek()? == b'"').then_some(json.len())?;
+            self.string(json)?;
+            names.extend_from_slice(&json[begin..]);
+            self.expect(b':')?;
+            json.push(b':');
+            self.value(0, json)?;
+        }
+        json.push(b'}');
+        self.expect(b'}').filter(|()| known.contains(&names))
     }
 
     fn string(&mut self, json: &mut Vec<u8>) -> Option<()> {

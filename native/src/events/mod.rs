@@ -1,7 +1,8 @@
 //! Lines with a plain event each, as columns. A line that is anything else is left to the readers in Python.
 //!
 //! A plain event has the usual fields alone, and in them whole numbers, strings, null, true, false and lists of these. Whatever
-//! its notation, a value is written as the JSON that Python would write, so that equal values are equal texts.
+//! its notation, a value is written as the JSON that Python would write, so that equal values are equal texts. In JSON the value
+//! may be a flat map, too.
 
 use std::ops::Range;
 
@@ -176,8 +177,8 @@ impl Reader<'_> {
         event.json.clear();
         event.fields = Default::default();
         match self.notation {
-            Notation::Json => json::read(line, event)?,
-            Notation::JsonItem => json::read(line.strip_suffix(b",")?, event)?,
+            Notation::Json => json::read(line, event, &self.tables[VALUES].maps)?,
+            Notation::JsonItem => json::read(line.strip_suffix(b",")?, event, &self.tables[VALUES].maps)?,
             Notation::Edn => event.read_edn(line)?,
             Notation::Log => match log::message(line)? {
                 log::Message::Event(told) => log::read(told, event)?,

@@ -51,12 +51,14 @@ const FREE: Slot = Slot { hash: 0, code: ABSENT };
 pub struct Texts {
     /// In the order in which they were met: the place of each is its code.
     pub list: List,
+    /// The names of maps, one after the other, in the one order that they have in these texts.
+    pub maps: rustc_hash::FxHashSet<Vec<u8>>,
     slots: Vec<Slot>,
 }
 
 impl Default for Texts {
     fn default() -> Self {
-        Texts { list: List::default(), slots: vec![FREE; 64] }
+        Texts { list: List::default(), maps: Default::default(), slots: vec![FREE; 64] }
     }
 }
 
