@@ -3,18 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property
+from operator import itemgetter
 from typing import Any, ClassVar, Final, TypeAlias, cast
 
+import numpy as np
+
+from ...histories.columns import ABSENT, CODES
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.values import Value, identity, same, to_json
+from ...histories.pairing import operations
+from ...histories.values import Value, identities, identity, same, to_json
 from ..model import NEVER_SO, Call, Touch
 from .cell import present
 from .pages import Registers
 
 Step: TypeAlias = tuple[Value, Value, Value]
 """What is done, to which key, and the value that is read or written."""
+
+Asked: TypeAlias = tuple[Value, bool, tuple[Step, ...]]
+"""The key of a transaction, whether it is ok, and its steps, as answered where they were."""
 
 WRITES: Final = frozenset({"w", ":w"})
 KINDS: Final = frozenset({"r", ":r"}) | WRITES
@@ -39,7 +49,7 @@ class MultiRegister:
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
         self._bound: Mapping[Any, Value] | None = None
-        self._seen: frozenset[Any] | None = None
+        self._told: Sequence[Asked] | None = None
         self._skips_null = False
 
     def starting(self, value: Value) -> MultiRegister:
@@ -53,18 +63,18 @@ class MultiRegister:
             MalformedHistory: an answer is not that of the transaction which was asked for.
         """
         found = MultiRegister(self._initial)
-        found._bound = bound_keys(history)
-        found._seen = seen_values(history)
+        found._told = _transactions(history)
+        found._bound = bound_keys(found._told)
         found._skips_null = history.header.nil_read == "unknown"
         return found
 
     def shard(self, call: Call) -> Value:
         """One register for all that are bound to those of this transaction; its key while no history is known."""
-        steps = steps_of(call)
+        steps: Any = call.argument
         if self._bound is None or not steps:
             return call.key
         key = next((key for action, key, _ in steps if action in WRITES), steps[0][1])
-        key = self._bound.get(identity((call.key, key)), key)
+        key = self._bound.get((identity(call.key), identity(key)), key)
         return key if call.key is None and not isinstance(key, tuple) else (call.key, key)
 
     def initial(self) -> Registers:
@@ -72,8 +82,9 @@ class MultiRegister:
         return Registers()
 
     def examine(self, call: Call) -> None:
-        """A transaction is made of reads and writes."""
-        steps_of(call)
+        """A transaction is made of reads and writes; of those of a known history that was seen already."""
+        if self._told is None:
+            steps_of(call)
 
     def step(self, state: Registers, call: Call) -> Iterator[tuple[Registers, Value]]:
         """All registers afterwards, and the transaction with what its reads have found."""
@@ -113,6 +124,10 @@ class MultiRegister:
             for step, said in zip(told, result, strict=True)
         )
 
+    @cached_property
+    def _seen(self) -> frozenset[Any] | None:
+        return None if self._told is None else seen_values(self._told)
+
     def _may_be_seen(self, call: Call) -> bool:
         seen = self._seen
         return seen is None or any(
@@ -122,7 +137,7 @@ class MultiRegister:
 
     def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # the contract's; reads are pure whatever they read
         """A transaction that only reads changes nothing."""
-        return not any(action in WRITES for action, _, _ in steps_of(call))
+        return WRITES.isdisjoint(map(itemgetter(0), cast("tuple[Step, ...]", call.argument)))
 
     def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Registers]:
         """Every register holds what was read in it first, unless somebody had written to it."""
@@ -189,14 +204,11 @@ def steps_of(call: Call) -> tuple[Step, ...]:
     return cast("tuple[Step, ...]", steps)
 
 
-def bound_keys(history: History) -> Mapping[Any, Value]:
+def bound_keys(told: Sequence[Asked]) -> Mapping[Any, Value]:
     """For each register the key of the one that stands for all which transactions bind to it.
 
     Registers are meant by the identity of the key of the operation, where it has one, with their own. A transaction binds
     what it writes, and what it reads where its answer is known.
-
-    Raises:
-        MalformedHistory: an answer is not that of the transaction which was asked for.
     """
     keys: dict[Any, Value] = {}
     above: dict[Any, Any] = {}
@@ -206,15 +218,13 @@ def bound_keys(history: History) -> Mapping[Any, Value]:
             above[register] = register = above[above[register]]
         return register
 
-    for operation in history.operations:
-        if operation.action not in MultiRegister.actions:
-            continue  # whoever prepares the history says so
-        is_known = operation.outcome is Kind.OK
-        bound = [
-            (identity((operation.key, key)), key)
-            for action, key, _ in _steps_in(history, operation)
-            if is_known or action in WRITES
-        ]
+    met = set()
+    for name, is_known, steps in told:
+        touched = [key for action, key, _ in steps if is_known or action in WRITES]
+        if (shape := identities((name, *touched))) in met:
+            continue
+        met.add(shape)
+        bound = [((shape[0], identity(key)), key) for key in touched]
         for register, key in bound:
             above.setdefault(register, register)
             keys.setdefault(register, key)
@@ -222,15 +232,39 @@ def bound_keys(history: History) -> Mapping[Any, Value]:
     return {register: keys[top(register)] for register in above}
 
 
-def seen_values(history: History) -> frozenset[Any]:
+def seen_values(told: Sequence[Asked]) -> frozenset[Any]:
     """Each register with each value that a transaction has read in it."""
     return frozenset(
-        (identity((operation.key, key)), identity(value))
-        for operation in history.operations
-        if operation.outcome is Kind.OK and isinstance(operation.result, tuple)
-        for action, key, value in cast("tuple[Step, ...]", operation.result)
-        if action not in WRITES
+        (identity((name, key)), identity(value))
+        for name, is_known, steps in told
+        for action, key, value in steps
+        if is_known and action not in WRITES
     )
+
+
+def _transactions(history: History) -> list[Asked]:
+    """Each distinct transaction; of other actions whoever prepares the history will tell.
+
+    Raises:
+        MalformedHistory: one is not made of reads and writes, or its answer is that of another one.
+    """
+    columns, found = history.columns, []
+    pairing = history.pairing.take(columns.does(MultiRegister.actions)[history.pairing.invocation])
+    is_ok = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.OK])
+    answered = np.where(is_ok, columns.value[pairing.completion], ABSENT)
+    rows = (each.tolist() for each in (columns.key[pairing.invocation], columns.value[pairing.invocation], answered))
+    values: list[Any] = [*columns.values, None]
+    with suppress(MalformedHistory):
+        for key, argument, result in dict.fromkeys(zip(*rows, strict=True)):
+            steps = steps_of(Call("txn", None, values[argument]))
+            if result not in {ABSENT, argument} and not answers(steps, values[result]):
+                break
+            found.append((values[key], result != ABSENT, steps if result == ABSENT else values[result]))
+        else:
+            return found
+    for operation in operations(columns, pairing):
+        _steps_in(history, operation)
+    raise AssertionError("one of them is malformed")
 
 
 def _steps_in(history: History, operation: Operation) -> tuple[Step, ...]:
@@ -257,5 +291,6 @@ def answers(asked: tuple[Step, ...], told: Value | Missing) -> bool:
 
 
 def _repeats(asked: Step, told: Value) -> bool:
-    said = 3 if asked[0] in WRITES else 2
-    return isinstance(told, tuple) and len(told) == 3 and same(told[:said], asked[:said])
+    if not (isinstance(told, tuple) and len(told) == 3 and told[0] == asked[0]):
+        return False
+    return (told[1] is asked[1] or same(told[1], asked[1])) and (asked[0] not in WRITES or same(told[2], asked[2]))
