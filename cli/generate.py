@@ -30,6 +30,9 @@ def generate(
         int | None,
         Option(min=1, metavar="N", help="How many different values; by default each write has its own."),
     ] = None,
+    size: Annotated[
+        int | None, Option(min=1, metavar="N", help="The room of a queue or cache, the permits of a semaphore.")
+    ] = None,
     pending: Annotated[
         float, Option(min=0, max=1, metavar="SHARE", help="Of operations whose outcome nobody knows.")
     ] = 0.0,
@@ -57,6 +60,7 @@ def generate(
         processes=processes,
         keys=keys,
         values=values,
+        size=size,
         pending=pending,
         failing=failing,
         anomaly=anomaly,

@@ -4,20 +4,22 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 
 	"github.com/anishathalye/porcupine"
 )
 
 // line is an event as upheld writes it, or the header.
 type line struct {
-	Upheld  int             `json:"upheld"`
-	Model   string          `json:"model"`
-	Process json.RawMessage `json:"process"`
-	Type    string          `json:"type"`
-	F       string          `json:"f"`
-	Key     json.RawMessage `json:"key"`
-	Value   json.RawMessage `json:"value"`
+	Upheld  int    `json:"upheld"`
+	Initial any    `json:"initial"`
+	Process any    `json:"process"`
+	Type    string `json:"type"`
+	F       string `json:"f"`
+	Key     any    `json:"key"`
+	Value   any    `json:"value"`
 }
 
 // history is what Porcupine is given.
@@ -26,42 +28,53 @@ type history struct {
 	events []porcupine.Event
 }
 
-// call is what was asked: values by their numbers, of which 0 is null, and as text.
+// told is an argument or an answer: by its number, of which 0 is null, and as far as it is one: as an integer, a text, or parts.
+// The parts of a map stand in the order of their names.
+type told struct {
+	number  int
+	integer int
+	text    string
+	no      bool
+	parts   []told
+}
+
+// call is what was asked, and by whom.
 type call struct {
-	action string
-	key    int
-	first  int
-	second int
-	text   string
-	next   string
+	told
+	action  string
+	key     int
+	process int
 }
 
 // reader gives numbers to values, and pairs events.
 type reader struct {
-	numbers map[string]int
-	open    map[string]int
-	lost    []int
-	failed  map[int]bool
-	events  []porcupine.Event
+	numbers   map[any]int
+	open      map[any]int
+	lost      []int
+	reads     []bool
+	onlyReads map[string]bool
+	failed    map[int]bool
+	events    []porcupine.Event
 }
 
-func read(path string) (*history, error) {
+func read(path, name string) (*history, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	r := reader{numbers: map[string]int{"null": 0, "": 0}, open: map[string]int{}, failed: map[int]bool{}}
+	r := reader{numbers: map[any]int{nil: 0}, open: map[any]int{}, failed: map[int]bool{}}
+	r.onlyReads = map[string]bool{"read": true, "peek": true, "count": true, "contains": true, "get": name != "lru-cache"}
 	lines := bufio.NewScanner(file)
 	lines.Buffer(nil, 1<<26)
-	name, next := "", 0
+	initial, next := told{}, 0
 	for lines.Scan() {
 		var each line
 		if err := json.Unmarshal(lines.Bytes(), &each); err != nil {
 			return nil, err
 		}
 		if each.Upheld != 0 {
-			name = each.Model
+			initial = r.told(each.Initial)
 			continue
 		}
 		next = r.add(each, next)
@@ -70,13 +83,14 @@ func read(path string) (*history, error) {
 	if !known {
 		return nil, fmt.Errorf("%s: there is no model %q here", path, name)
 	}
-	return &history{model(), r.finished()}, lines.Err()
+	return &history{model(initial), r.finished()}, lines.Err()
 }
 
 // add notes an event; next is the number of the next operation.
 func (r *reader) add(each line, next int) int {
-	process := string(each.Process)
+	process := each.Process
 	if each.Type == "invoke" {
+		r.reads = append(r.reads, r.onlyReads[each.F])
 		r.open[process] = next
 		r.events = append(r.events, porcupine.Event{Kind: porcupine.CallEvent, Id: next, Value: r.call(each)})
 		return next + 1
@@ -85,7 +99,8 @@ func (r *reader) add(each line, next int) int {
 	delete(r.open, process)
 	switch each.Type {
 	case "ok":
-		r.events = append(r.events, porcupine.Event{Kind: porcupine.ReturnEvent, Id: id, Value: r.answer(each)})
+		answer := r.told(each.Value)
+		r.events = append(r.events, porcupine.Event{Kind: porcupine.ReturnEvent, Id: id, Value: &answer})
 	case "fail":
 		r.failed[id] = true
 	default:
@@ -94,11 +109,15 @@ func (r *reader) add(each line, next int) int {
 	return next
 }
 
-// finished leaves out what failed, and lets what nobody heard of return at the end with any answer.
+// finished leaves out what failed and reads that nobody answered, and lets what else nobody heard of return at the end with any answer.
 func (r *reader) finished() []porcupine.Event {
 	for _, id := range r.open {
 		r.lost = append(r.lost, id)
 	}
+	r.lost = slices.DeleteFunc(r.lost, func(id int) bool {
+		r.failed[id] = r.reads[id]
+		return r.reads[id]
+	})
 	kept := r.events[:0]
 	for _, event := range r.events {
 		if !r.failed[event.Id] {
@@ -111,50 +130,42 @@ func (r *reader) finished() []porcupine.Event {
 	return kept
 }
 
-func (r *reader) call(each line) call {
-	asked := call{action: each.F, key: r.number(each.Key)}
-	var pair []json.RawMessage
-	if each.F == "cas" && json.Unmarshal(each.Value, &pair) == nil && len(pair) == 2 {
-		asked.first, asked.second = r.number(pair[0]), r.number(pair[1])
-		asked.text, asked.next = text(pair[0]), text(pair[1])
-	} else if each.F == "add" {
-		json.Unmarshal(each.Value, &asked.first)
-	} else {
-		asked.first, asked.text = r.number(each.Value), text(each.Value)
-	}
-	return asked
+func (r *reader) call(each line) *call {
+	return &call{r.told(each.Value), each.F, r.number(each.Key), r.number(each.Process)}
 }
 
-// answer is what came back: a value by its number and as text, a sum as it is, and whether it was refused.
-type answer struct {
-	value   int
-	text    string
-	sum     int
-	refused bool
-}
-
-func (r *reader) answer(each line) answer {
-	found := answer{value: r.number(each.Value), text: text(each.Value), refused: string(each.Value) == "false"}
-	if each.F == "read" {
-		json.Unmarshal(each.Value, &found.sum) // anything else is read by the models of cells
+func (r *reader) told(value any) (found told) {
+	switch value := value.(type) {
+	case []any:
+		for _, part := range value {
+			found.parts = append(found.parts, r.told(part))
+		}
+		return found
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			part := r.told(value[name])
+			if part.text == "" {
+				part.text = name
+			}
+			found.parts = append(found.parts, part)
+		}
+		return found
+	case float64:
+		found.integer = int(value)
+	case string:
+		found.text = value
+	case bool:
+		found.no = !value
 	}
+	found.number = r.number(value)
 	return found
 }
 
-func (r *reader) number(value json.RawMessage) int {
-	number, known := r.numbers[string(value)]
+func (r *reader) number(value any) int {
+	number, known := r.numbers[value]
 	if !known {
 		number = len(r.numbers)
-		r.numbers[string(value)] = number
+		r.numbers[value] = number
 	}
 	return number
-}
-
-// text is the string that this is, or else its JSON; "" for null.
-func text(value json.RawMessage) string {
-	var found string
-	if string(value) != "null" && json.Unmarshal(value, &found) != nil {
-		return string(value)
-	}
-	return found
 }

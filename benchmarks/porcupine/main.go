@@ -1,6 +1,6 @@
 // Checks a history of upheld with Porcupine, and prints what that took as one line of JSON.
 //
-//	go run . [-timeout 60s] HISTORY.jsonl
+//	go run . MODEL HISTORY.jsonl
 package main
 
 import (
@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"syscall"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -21,18 +20,19 @@ var verdicts = map[porcupine.CheckResult]string{
 }
 
 func main() {
-	timeout := flag.Duration("timeout", time.Minute, "after which it gives up")
 	flag.Parse()
-	history, err := read(flag.Arg(0))
+	began := processorSeconds()
+	history, err := read(flag.Arg(1), flag.Arg(0))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "porcupine:", err)
 		os.Exit(2)
 	}
 	before := processorSeconds()
-	verdict := porcupine.CheckEventsTimeout(history.model, history.events, *timeout)
+	verdict := porcupine.CheckEventsTimeout(history.model, history.events, 0)
 	json.NewEncoder(os.Stdout).Encode(map[string]any{
 		"verdict": verdicts[verdict],
 		"check_s": processorSeconds() - before,
+		"all_s":   processorSeconds() - began,
 	})
 }
 
