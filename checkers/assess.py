@@ -25,6 +25,7 @@ from .assessment import Assessment, Question
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import proven_by_itself
 from .linearizability import Linearizable
+from .linearizability.bounds import BY_BOUNDS
 from .linearizability.check import glance
 from .linearizability.conditions import under
 from .outside import excused, possible_starts, starting
@@ -43,6 +44,9 @@ def _implied(model: object) -> Checker | None:
     from .invariants import Bank, Counter  # noqa: PLC0415  # slow to import, and most histories need none
 
     return Bank(may_be_negative=True) if type(model) is objects.Bank else Counter()
+
+
+REGISTERS: Final = (objects.Register, objects.CasRegister, objects.KeyValue, objects.MultiRegister)
 
 
 def assess(history: History, question: Question | None = None, /, **asked: Any) -> Assessment:
@@ -100,10 +104,20 @@ class _Assessor:
             history=self.history,
             outside=question.outside,
             linearizable=self._linearizable,
-            problem="" if self.about.is_of_cells else self.about.problem,
+            problem=self._no_cells(),
             steps_max=question.steps_max,
         )
         self.found = Assessment(question=question, about=self.about, models=self.models)
+
+    def _no_cells(self) -> str:
+        """Why the checkers of reads and writes have nothing to say; "" where they have.
+
+        They take every key for a register. What they refute says nothing of an object that may answer otherwise, as a cache may.
+        """
+        model = self.about.model
+        if model is not None and type(model) not in REGISTERS and [*self.question.ids] == [LINEARIZABLE]:
+            return f"not applicable: a {self.about.name} is no register"
+        return "" if self.about.is_of_cells else self.about.problem
 
     def assessment(self) -> Assessment:
         """All that is asked, as far as the limit in wall time lets it."""
@@ -173,7 +187,8 @@ class _Assessor:
         verdict = self._search(self.history, steps_max=steps)
         if not isinstance(verdict, Undecided) or verdict.is_vacuous:
             self.models.found[LINEARIZABLE] = self._with_notes(verdict)
-            return
+            if verdict.method != BY_BOUNDS:  # of that an invariant may tell more
+                return
         if (implied := _implied(self.about.model)) is not None and self._starts_as_told():
             with suppress(MalformedHistory):  # the search will tell what is wrong with such an answer
                 passed = excused(implied.check(self.history), self.question.outside)

@@ -26,7 +26,7 @@ class Question:
             or what the checker for such a workload says.
         steps_max: the budget of a search; None for the checker's own.
         memory_max: the bytes that a search for a linearization may take; None for its own limit.
-        condition: a variant of linearizability to ask for in its place: `strict`, `durable` or `local`.
+        condition: a variant of linearizability to ask for in its place: `strict`, `durable`, `local` or `set`.
         engine: of the search, `native` or `pure`; None for whichever serves.
         timeout_s: a limit in wall time; None for none.
         assumed_initial: whether the initial value was given by the one who asks, and not by the file.

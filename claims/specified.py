@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from ..checkers.traces.logs import notes
-from ..checkers.traces.mapping import Map
+from ..checkers.traces.mapping import LogMap
 from ..checkers.traces.reached import StatesReached, came_through, states_reached
 from ..checkers.traces.refines import Refines
 from ..harness.campaigns.campaign import Campaign
@@ -52,7 +52,7 @@ def _refining(group: RunGroup, registry: Registry) -> Claim | None:
     return next((claim for claim in claims if _map_of(claim) and registry.is_about(claim, group.variant)), None)
 
 
-def _map_of(claim: Claim) -> Map | None:
+def _map_of(claim: Claim) -> LogMap | None:
     return claim.by.judge.mapping if isinstance(claim.by, Trials) and isinstance(claim.by.judge, Refines) else None
 
 

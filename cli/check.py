@@ -35,7 +35,7 @@ def check(
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
     condition: Annotated[
-        str | None, Option(metavar="strict|durable|local", help="A variant of linearizability.")
+        str | None, Option(metavar="strict|durable|local|set", help="A variant of linearizability.")
     ] = None,
     reading: Reading,
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Steps of a search, at most.")] = None,
@@ -158,13 +158,13 @@ class _Session:
         """Say what came of all of them."""
         from ..checkers.verdict import worst
         from ..reports.story import conclusion
-        from ..reports.words import Line, whole
+        from ..reports.words import StyledLine, whole
 
         words = [worst(verdict["verdict"] for verdict in judged["verdicts"]) for judged in self.judged]
         if words or self.done != 1:
             self.face.show(lambda: conclusion(words, len(self.errors), interrupted=self.interrupted))
         if self.many and {"refuted", "undecided"} & set(words):
-            self.face.show(lambda: Line(("`upheld check` with one of them tells more", "")))
+            self.face.show(lambda: StyledLine(("`upheld check` with one of them tells more", "")))
         elif words == ["refuted"] and self.judged[0]["path"] != "-":
             drawn = shlex.join(["upheld", "show", self.judged[0]["path"]])
             self.face.show(lambda: whole(f"see more: `{drawn}` draws it", "dim"))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from ..histories.errors import UpheldError, UsageError
 
 if TYPE_CHECKING:
-    from ..checkers.traces import Map
+    from ..checkers.traces import LogMap
     from ..specs.protocols import Specification
 
 
@@ -35,13 +35,13 @@ def specification_of(name: str) -> Specification:
     return found
 
 
-def map_of(name: str) -> Map:
+def map_of(name: str) -> LogMap:
     """What a file or a module exports as `MAP`.
 
     Raises:
         UsageError: there is no such file, or it has none.
     """
-    found: Map = exported(name, "MAP")
+    found: LogMap = exported(name, "MAP")
     missing = [each for each in ("protocol", "steps", "shown") if not hasattr(found, each)]
     if missing:
         raise UsageError(f"{name}: MAP has no {missing[0]!r}; it should be as upheld.checkers.traces.Map says")

@@ -11,7 +11,7 @@ from typing import Any
 from ..checkers.consistency import BOUNDS
 from ..checkers.runs.notes import milliseconds
 from ..specs.consistency.models import MODELS
-from .words import Headed, Line, Passage, Prose, counted, indented, plain, tally, verdict_part
+from .words import Headed, Passage, Prose, StyledLine, counted, indented, plain, tally, verdict_part
 
 
 def told(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
@@ -19,7 +19,7 @@ def told(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
 
     `about` takes the place of method and operations.
     """
-    head = Line(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold"))
+    head = StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold"))
     line = Headed(head, about or basis(verdict), "dim")
     anomaly = verdict["anomaly"]
     because = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
@@ -30,7 +30,7 @@ def told_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     """What was decided about one subject among many: the verdict, and the first sentence about it."""
     anomaly = verdict["anomaly"]
     because = anomaly["story"][0].partition("\n")[0] if anomaly else verdict["reason"]
-    return Headed(Line(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), because)
+    return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), because)
 
 
 def basis(verdict: Mapping[str, Any]) -> str:
@@ -51,12 +51,12 @@ def jepsen_said(result: Mapping[str, Any]) -> Prose:
     return indented([f"Jepsen said of {whose}: valid? {result['valid']}  ({result['path']})"], "dim")
 
 
-def conclusion(words: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> Line:
+def conclusion(words: Sequence[str], errors: int = 0, *, interrupted: bool = False) -> StyledLine:
     """The last line about many histories: `36 histories: 13 upheld, 23 refuted`."""
     said = f"{counted(len(words), 'history', 'histories')}: {tally(words)}"
     said += f"; {errors:,} could not be judged" if errors else ""
     said += "; interrupted before the end" if interrupted else ""
-    return Line((said, "bold"))
+    return StyledLine((said, "bold"))
 
 
 # --- what a history says about all consistency models, in a few lines

@@ -92,7 +92,7 @@ class Prose(ABC):
         """What rich prints."""
 
 
-class Line(Prose):
+class StyledLine(Prose):
     """Texts with their styles, side by side; one that is whole is never broken."""
 
     def __init__(self, *parts: tuple[str, str], is_whole: bool = False) -> None:
@@ -150,7 +150,7 @@ class Indented(Prose):
 class Headed(Prose):
     """A line whose second part stands below the first where there is no room for both."""
 
-    head: Text | Line
+    head: Text | StyledLine
     rest: str
     style: str = ""
 
@@ -162,7 +162,7 @@ class Headed(Prose):
         """What rich prints."""
         from rich.text import Text
 
-        head = self.head.parts if isinstance(self.head, Line) else [self.head]
+        head = self.head.parts if isinstance(self.head, StyledLine) else [self.head]
         line = Text.assemble(*head, "  ", (plain(self.rest), self.style))
         if not self.rest or line.cell_len <= options.max_width:
             yield line
@@ -170,12 +170,12 @@ class Headed(Prose):
             yield from (self.head, Indented([self.rest], self.style))
 
 
-def whole(line: str, style: str = "") -> Line:
+def whole(line: str, style: str = "") -> StyledLine:
     """A line that is never broken, however long it is: it ends with a path, or is to be copied."""
-    return Line((plain(line), style), is_whole=True)
+    return StyledLine((plain(line), style), is_whole=True)
 
 
-def to_type(command: str) -> Line:
+def to_type(command: str) -> StyledLine:
     """A command on a line of its own, to be copied."""
     return whole(f"    {command}", "cyan")
 

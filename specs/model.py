@@ -157,6 +157,8 @@ class Model(Protocol[S]):
       They may allow more than `step` does, and never less. These and `leaves` are not inherited, either;
     - of shipped models alone: `tells_all = False` where they do allow more; `cells_room`, where only the cells are kept that were
       used last; and `shifts(call, result) -> Iterable[Shift]`, by which sums are searched in the native core;
+    - `together(state, calls) -> Iterable[tuple[S, Sequence[Value]]]`: what two or more calls do and answer that take effect as
+      one; set-linearizability alone asks for it;
     - `by_process = True`: `call.process` is needed (a mutex knows its holder);
     - `name: str`: what it is called; by default the name of its class;
     - `starting(value) -> Model`: the same model with `value` for the `initial` of a history's header, or itself where it

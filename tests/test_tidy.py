@@ -54,8 +54,6 @@ OWN_WORDS = re.compile(
 """A system or a protocol has the words of its paper, and the names of messages and mutants stand in plans and traces."""
 MODEL_AND_INVARIANT = {"Bank", "Counter", "Queue", "UniqueIds"}
 """An object gives its name to its model and to its invariant."""
-TOLERATED = {"Columns", "Event", "Kind", "Map", "Order", "Values"}
-"""These have a second meaning within one checker. None may be added."""
 
 
 def test_no_two_classes_have_one_name() -> None:
@@ -67,4 +65,4 @@ def test_no_two_classes_have_one_name() -> None:
         for name in re.findall(r"^class ([A-Z]\w*)\b(?!\(Message\b)", path.read_text(), re.MULTILINE)
     )
     names.subtract(MODEL_AND_INVARIANT)
-    assert {name for name, count in names.items() if count > 1} - TOLERATED == set()
+    assert {name for name, count in names.items() if count > 1} == set()

@@ -17,6 +17,7 @@ from ...specs.objects.registry import guess_model, model_named
 from ..reads_from.own_order import in_own_order
 from ..reads_from.traced import Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, word
+from .bounds import BY_BOUNDS, out_of_bounds
 from .direct import Settled, settled
 from .engine import Searcher, engine_for
 from .judgement import Judgement, by_rule
@@ -102,12 +103,27 @@ class Linearizable:
         if known is not None and known.refuted is not None and self.outside == "nothing":
             return self._refuted(model, notes, known) if self.explains else REFUTED
         left = history if known is None else known.left
-        verdict = self._searched(left, prepare(left, model), notes, self.steps_max, known)
+        verdict = self._bounded(left, prepare(left, model), notes, known)
         if known is not None and isinstance(verdict, Upheld) and self._must_replay(model):
             fault = fault_in(verdict.witness, history, model)
             if fault is not None:
                 raise Contradiction(f"{known.method} gave an order that the model does not follow: {fault}")
         return verdict
+
+    def _bounded(self, history: History, case: Prepared, notes: tuple[str, ...], known: Settled | None) -> Verdict:
+        """By a search; a sum that is out of bounds refutes without one, but a short one may tell a shorter story."""
+        wrong = out_of_bounds(case) if self.outside == "nothing" else None
+        if wrong is None:
+            return self._searched(history, case, notes, self.steps_max, known)
+        if not self.explains:
+            return REFUTED
+        verdict = self._searched(history, case, notes, min(glance(history), self.steps_max or glance(history)), known)
+        if isinstance(verdict, Upheld):
+            raise Contradiction("a sum is out of its bounds, and the search found an order")
+        if isinstance(verdict, Refuted):
+            return verdict
+        about: dict[str, Any] = {"model": verdict.model, "operations": verdict.operations, "notes": notes}
+        return replace(REFUTED, anomaly=wrong.anomaly(history), method=BY_BOUNDS, **about)
 
     def _must_replay(self, model: Model[Any]) -> bool:
         """Whether nobody has replayed an order yet: the native core does, by its own objects, which are the shipped models."""

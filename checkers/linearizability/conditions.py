@@ -1,26 +1,29 @@
-"""Variants of linearizability: for objects that outlive crashes, and for containers that keep the order of each producer alone."""
+"""Variants of linearizability: for objects that outlive crashes, keep the order of each producer alone, or serve several at once."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 from msgspec import structs
 
 from ...histories.columns import ABSENT
-from ...histories.event import Missing, Process
+from ...histories.event import MISSING, Event, Kind, Missing, Process
 from ...histories.history import History
 from ...histories.pairing import Pairing
 from ...histories.values import identity, to_json
-from ...specs.model import started
+from ...specs.model import model_name, started
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
-from ..verdict import Refuted, Upheld, Verdict, is_vacuous, undecided_on
+from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .check import Linearizable
-from .prepare import call_of
+from .classes import classes_of
+from .engine import budget
+from .prepare import call_of, prepare
+from .story import shortened
 
 
 class _CutOff(History):
@@ -33,8 +36,30 @@ class _CutOff(History):
         return structs.replace(told, ended=np.where(told.completion == ABSENT, ABSENT, self._places[told.completion]))
 
 
+def _with_crashes_told(history: History) -> History:
+    """Where a crash of everything is recorded, each open operation that gets no answer has its `info` there."""
+    crashes = {each.index for each in history.nemesis() if each.action == "crash" and each.value in {None, MISSING}}
+    if not crashes:
+        return history
+    unanswered = {each.invocation: each.completion for each in history.operations if each.is_pending}
+    events, waiting, told = list[Event](), dict[Process, Event](), set[int | None]()
+    for event in history.in_order():
+        if event.index in told:
+            continue
+        events.append(event)
+        waiting.pop(event.process, None)
+        if event.index in unanswered:
+            waiting[event.process] = event
+        elif event.index in crashes:
+            events += [structs.replace(each, kind=Kind.INFO, time=event.time) for each in waiting.values()]
+            told.update(unanswered[each.index] for each in waiting.values())
+            waiting.clear()
+    return History.of_events(events, header=history.header, notes=history.notes) if told else history
+
+
 def strict(checker: Linearizable, history: History) -> Verdict:
     """An operation takes effect before the crash that cuts it off, or never (Aguilera and Frolund, 2003)."""
+    history = _with_crashes_told(history)
     verdict = checker.check(history)
     if isinstance(verdict, Refuted) or not np.any(
         (history.pairing.ended == ABSENT) & (history.pairing.completion != ABSENT)
@@ -90,10 +115,42 @@ def _together(verdicts: Sequence[Verdict], history: History) -> Verdict:
     )
 
 
+def in_sets(checker: Linearizable, history: History) -> Verdict:
+    """Operations may take effect together, as the model says (Neiger, 1994). The witness has the classes of each object in order."""
+    if checker.model is None or not hasattr(checker.model, "together"):
+        return undecided_on(history, "not applicable: the model does not say what operations do `together`")
+    alone = checker.check(history)
+    if isinstance(alone, Upheld) or is_vacuous(alone) or not history.header.tells_real_time:
+        return alone
+    if checker.outside != "nothing" or not history.keeps_own_order:
+        return undecided_on(history, "not applicable: it takes a whole history, with clocks that are close")
+    case, witness = prepare(history, started(checker.model, history)), []
+    begun = {each.invocation: each for each in history.operations}
+    about: dict[str, Any] = {
+        "model": model_name(case.model),
+        "method": "search",
+        "operations": len(begun) - case.failed,
+    }
+    for shard in case.shards:
+        order, stuck, steps = classes_of(shard, case.forms, budget(shard, checker.steps_max))
+        told = [begun[index] for index in shard.invocation.tolist()]
+        if stuck is None:
+            witness.append(tuple(tuple(told[each] for each in some) for some in order))
+        elif steps >= budget(shard, checker.steps_max):
+            return undecided_on(history, f"the steps ran out at {told[stuck]}; --steps allows more")
+        else:
+            before = tuple(each for each in told if not told[stuck].precedes(each))
+            opening = f"Neither alone nor together with others that were open is this possible: {told[stuck]}"
+            story = (opening, *shortened([f"  {each}" for each in before]))
+            return Refuted(Anomaly("not-linearizable", story, before, history.only(before)), **about)
+    return Upheld(**about, witness=tuple(witness), notes=history.remarks)
+
+
 CONDITIONS: Final[Mapping[str, Callable[[Linearizable, History], Verdict]]] = {
     "strict": strict,
     "durable": Linearizable.check,  # what a crash cuts off is pending (Izraelevitz, Mendes and Scott, 2016)
     "local": local,
+    "set": in_sets,
 }
 
 

@@ -34,7 +34,7 @@ PLAIN: Final = frozenset({type(None), bool, int, float, str, tuple, Map})
 """What states are that a sentence can name."""
 
 
-class Values(msgspec.Struct, frozen=True):
+class OutsideValues(msgspec.Struct, frozen=True):
     """What a cell may hold that no operation of its history has put there; values by identity.
 
     Attributes:
@@ -66,7 +66,7 @@ def suggested(model: Model[Any], told: Sequence[tuple[Call, Value | Missing]]) -
     return [] if rule is None else list(rule(told))
 
 
-def values_of(model: Model[Any], told: Iterable[tuple[Call, Value | Missing]]) -> Values:
+def values_of(model: Model[Any], told: Iterable[tuple[Call, Value | Missing]]) -> OutsideValues:
     """What a cell may hold that no operation has put there, by what was asked of it and answered."""
     known = list(told)
     shown: dict[Hashable, Value] = {identity(None): None}
@@ -87,7 +87,7 @@ def values_of(model: Model[Any], told: Iterable[tuple[Call, Value | Missing]]) -
                     shown[identity(rest)] = rest
                     waiting.append(rest)
     shown[identity(UNSEEN)] = UNSEEN
-    return Values(shown, {key: value for key, value in shown.items() if key not in written}, bool(ends))
+    return OutsideValues(shown, {key: value for key, value in shown.items() if key not in written}, bool(ends))
 
 
 def _told(model: Model[Any], call: Call, result: Value | Missing) -> tuple[Value, ...]:
@@ -159,7 +159,7 @@ class Wider:
         )
         return msgspec.structs.replace(alone, order=())
 
-    def _among_others(self, shard: Shard, starts: Sequence[int], values: Values) -> Found:
+    def _among_others(self, shard: Shard, starts: Sequence[int], values: OutsideValues) -> Found:
         """What is found where somebody outside may write; first what nobody inside writes, then whatever was read."""
         step = _Among(self._engine.transitions, self._forms, values)
         found = self._searched(shard, Widened("anything", step, starts, step.pure()))
@@ -210,7 +210,7 @@ class Wider:
 class _Among:
     """The transitions of an object that somebody outside writes to as well."""
 
-    def __init__(self, transitions: Callable[[int, int], tuple[int, ...]], forms: Forms, values: Values) -> None:
+    def __init__(self, transitions: Callable[[int, int], tuple[int, ...]], forms: Forms, values: OutsideValues) -> None:
         self._transitions: Any = transitions
         self._forms, self._values = forms, values
         self._entered: dict[int, tuple[int, ...]] = {}

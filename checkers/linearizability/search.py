@@ -138,7 +138,7 @@ def search(
     return _Search(shard, pure, step, steps_max).run(starts)
 
 
-class _Window:
+class OpenOperations:
     """The operations that are open at a level: begun before its completion, and not completed before it."""
 
     def __init__(self, shard: Shard) -> None:
@@ -233,7 +233,7 @@ class _Search:
     def __init__(self, shard: Shard, pure: Sequence[bool], step: Transition, steps_max: int) -> None:
         self.form: list[int] = shard.form.tolist()
         self.pure, self.step, self.steps_max = pure, step, steps_max
-        self.window = _Window(shard)
+        self.window = OpenOperations(shard)
         self.steps = 0
         self.deepest = 0
         self.ends: set[int] = set()

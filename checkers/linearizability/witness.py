@@ -14,7 +14,7 @@ from ...histories.history import History
 from ...histories.values import Value, identity, same
 from ...specs.model import Call, Model, acknowledgements, shard_of, started
 from ..reads_from.traced import Outside
-from .outside import Values, is_cell, suggested, values_of
+from .outside import OutsideValues, is_cell, suggested, values_of
 from .prepare import judged
 
 
@@ -106,7 +106,7 @@ def _fault(order: list[int], operations: Mapping[int, Operation], model: Model[A
         if not operation.is_pending and index not in placed:
             return f"it leaves out {operation}"
     states: dict[Any, Any] = {identity(model.initial()): model.initial()}
-    values: Values | None = None
+    values: OutsideValues | None = None
     if outside != "nothing" and is_cell(model):
         values = values_of(model, [(_call(model, each), _answer(model, each)) for each in operations.values()])
         states.update(values.starts)

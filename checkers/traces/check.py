@@ -8,7 +8,7 @@ from ...histories.errors import UsageError
 from ..verdict import Upheld, Verdict
 from .judge import judged, judged_together
 from .logs import events_in
-from .mapping import Map, opened, opened_together
+from .mapping import LogMap, opened, opened_together
 from .mutations import power
 from .runs import judged_apart
 from .together import follow_together
@@ -16,7 +16,7 @@ from .validate import validate
 
 
 def check(
-    mapping: Map, paths: Sequence[str], *, window_s: float | None = None, changes: int = 0, seed: int = 0
+    mapping: LogMap, paths: Sequence[str], *, window_s: float | None = None, changes: int = 0, seed: int = 0
 ) -> Verdict:
     """Whether the logs are together one behaviour of the protocol.
 
@@ -46,7 +46,7 @@ def check(
     return verdict
 
 
-def _one(mapping: Map, path: str, changes: int, seed: int) -> Verdict:
+def _one(mapping: LogMap, path: str, changes: int, seed: int) -> Verdict:
     """The same for one log, which need not fit into memory unless it is to be changed."""
     mapping, read = opened(mapping, events_in(path))
     events = list(read) if changes else read

@@ -25,7 +25,7 @@ Way: TypeAlias = SpecStep | Sequence[SpecStep]
 """What may have happened: one step, or several that were logged as one; none of them: nothing that the protocol speaks of."""
 
 
-class Map(Protocol):
+class LogMap(Protocol):
     """Reads a log as a run of a protocol.
 
     Optional members, looked up by name:
@@ -54,13 +54,13 @@ class Map(Protocol):
         ...
 
 
-def opened(mapping: Map, events: Iterable[Event]) -> tuple[Map, Iterator[Event]]:
+def opened(mapping: LogMap, events: Iterable[Event]) -> tuple[LogMap, Iterator[Event]]:
     """The map for a log that begins so, and the events as it reads them."""
     found, (read,) = opened_together(mapping, [events])
     return found, read
 
 
-def opened_together(mapping: Map, logs: Iterable[Iterable[Event]]) -> tuple[Map, list[Iterator[Event]]]:
+def opened_together(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap, list[Iterator[Event]]]:
     """The same for several logs; the first one that has an event says how the program was set up."""
     begun = [(next(log, None), log) for log in map(iter, logs)]
     first = next((event for event, _ in begun if event is not None), None)

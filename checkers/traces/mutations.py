@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import NamedTuple
 
-from .mapping import Event, Map
+from .mapping import Event, LogMap
 from .validate import Validator, begun
 
 
@@ -36,7 +36,7 @@ class Power:
     missed: tuple[str, ...]
 
 
-def power(mapping: Map, events: Sequence[Event], *, count: int, seed: int = 0) -> Power:
+def power(mapping: LogMap, events: Sequence[Event], *, count: int, seed: int = 0) -> Power:
     """Change a log that is a behaviour in so many places, or in all of them if there are fewer."""
     dice = Random(seed)  # noqa: S311  # no secret
     places = set(dice.sample(range(len(events)), min(count, len(events))))

@@ -16,7 +16,7 @@ import msgspec
 from ...specs.protocols.rules import rules_of
 from ...specs.protocols.values import told
 from ..exploration import explore
-from .mapping import Event, Map, opened
+from .mapping import Event, LogMap, opened
 from .runs import runs_in
 from .validate import begun, validate, witness
 
@@ -43,7 +43,7 @@ class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
     nearest: tuple[str, ...] | None
 
 
-def came_through(mapping: Map, events: Iterable[Event]) -> frozenset[str]:
+def came_through(mapping: LogMap, events: Iterable[Event]) -> frozenset[str]:
     """The outlines of the states of a log, as far as it can be followed; as text, which is the same in every process."""
     logs = [run[""] for run in runs_in(mapping, {"": events}).values()] if hasattr(mapping, "run_of") else [events]
     found = set()

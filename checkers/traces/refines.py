@@ -8,7 +8,7 @@ from ...histories.evidence import Evidence
 from ..verdict import Verdict
 from .judge import judged
 from .logs import notes
-from .mapping import Map, opened
+from .mapping import LogMap, opened
 from .runs import judged_apart
 from .validate import validate
 
@@ -21,7 +21,7 @@ class Refines:
         mapping: what a note stands for.
     """
 
-    mapping: Map
+    mapping: LogMap
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Each run by itself, where the map tells several apart."""

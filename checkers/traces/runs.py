@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .judge import CHECKER, judged, judged_together
-from .mapping import Event, Map, opened, opened_together
+from .mapping import Event, LogMap, opened, opened_together
 from .together import follow_together
 from .validate import validate
 
@@ -17,7 +17,7 @@ Logs: TypeAlias = "dict[str, list[Event]]"
 """What each file has of one run."""
 
 
-def judged_apart(mapping: Map, logs: Mapping[str, Iterable[Event]], window_s: float | None = None) -> Verdict:
+def judged_apart(mapping: LogMap, logs: Mapping[str, Iterable[Event]], window_s: float | None = None) -> Verdict:
     """Whether each run in the logs is a behaviour of the protocol.
 
     Args:
@@ -28,7 +28,7 @@ def judged_apart(mapping: Map, logs: Mapping[str, Iterable[Event]], window_s: fl
     return combined(_named(run, _judged(mapping, parts, window_s)) for run, parts in runs_in(mapping, logs).items())
 
 
-def runs_in(mapping: Map, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs]:
+def runs_in(mapping: LogMap, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs]:
     """The events of each run, by its name."""
     runs: dict[Any, Logs] = defaultdict(lambda: defaultdict(list))
     for path, events in logs.items():
@@ -39,7 +39,7 @@ def runs_in(mapping: Map, logs: Mapping[str, Iterable[Event]]) -> dict[Any, Logs
     return runs
 
 
-def _judged(mapping: Map, parts: Logs, window_s: float | None) -> Verdict:
+def _judged(mapping: LogMap, parts: Logs, window_s: float | None) -> Verdict:
     if len(parts) == 1:
         (events,) = parts.values()
         return judged(validate(*opened(mapping, events)))

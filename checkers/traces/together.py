@@ -14,7 +14,7 @@ from typing import Any, Final, TypeAlias
 
 from ...histories.errors import UsageError
 from ...specs.protocols.protocol import put
-from .mapping import Event, Map
+from .mapping import Event, LogMap
 from .validate import Validator, begun
 
 TRIED_MAX: Final = 200_000
@@ -53,7 +53,7 @@ class Together:
         return found[::-1]
 
 
-def follow_together(mapping: Map, logs: Sequence[Sequence[Event]], window_s: float | None = None) -> Together:
+def follow_together(mapping: LogMap, logs: Sequence[Sequence[Event]], window_s: float | None = None) -> Together:
     """Look for an order of all events that is a run of the protocol.
 
     Args:
@@ -75,7 +75,7 @@ class _Search:
     """An order, looked for depth first."""
 
     def __init__(
-        self, mapping: Map, logs: Sequence[Sequence[Event]], times: Sequence[Sequence[float]], window_s: float
+        self, mapping: LogMap, logs: Sequence[Sequence[Event]], times: Sequence[Sequence[float]], window_s: float
     ) -> None:
         self.logs, self.times, self.window_s = logs, times, window_s
         self.goes_back = not getattr(mapping, "apart", False)

@@ -15,7 +15,7 @@ from msgspec import Struct, structs
 
 from ...specs.protocols.rules import Rules, SpecStep, rules_of
 from .growing import grown_from
-from .mapping import Event, Map, Way
+from .mapping import Event, LogMap, Way
 
 SILENT_MAX: Final = 12
 """No more steps that nobody logged are tried in a row."""
@@ -60,7 +60,7 @@ class Validator:
         end: why it went no further.
     """
 
-    mapping: Map
+    mapping: LogMap
     rules: Rules
     states: Mapping[Any, Trail]
     events: int = 0
@@ -150,7 +150,7 @@ class Validator:
         return False
 
 
-def begun(mapping: Map) -> Validator:
+def begun(mapping: LogMap) -> Validator:
     """Before the first event of a log."""
     rules = rules_of(mapping.protocol)
     first, messages = rules.initial, getattr(rules.initial, "messages", None)
@@ -159,7 +159,7 @@ def begun(mapping: Map) -> Validator:
     return Validator(mapping, rules, {first: None})
 
 
-def validate(mapping: Map, events: Iterable[Event]) -> Validator:
+def validate(mapping: LogMap, events: Iterable[Event]) -> Validator:
     """Follow a log to its end, or to where it can be followed no further."""
     validator = begun(mapping)
     for event in events:
@@ -182,7 +182,7 @@ def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
     return tuple(reversed(found))
 
 
-def proves(mapping: Map, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
+def proves(mapping: LogMap, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
     """Whether a log is a behaviour because of these steps for each of its events: taken one by one, without any search."""
     protocol, state = mapping.protocol, mapping.protocol.initial()
     for event, ways in zip(events, steps, strict=True):

@@ -11,7 +11,7 @@ from traceback import walk_stack
 from typing import Any, Final, TypeAlias
 
 from ...checkers.traces.logs import notes
-from ...checkers.traces.mapping import Event, Map
+from ...checkers.traces.mapping import Event, LogMap
 from ...checkers.traces.validate import begun
 from ...histories.trace import Note, Trace
 from .actor import Observation
@@ -25,7 +25,7 @@ Place: TypeAlias = tuple[int, int]
 Numbers: TypeAlias = tuple[int, ...]
 
 
-def goes_in_step(mapping: Map) -> bool:
+def goes_in_step(mapping: LogMap) -> bool:
     """Whether a map reads notes as they come. One that first looks at the whole trace cannot go along."""
     read = getattr(mapping, "read", None)
     return not hasattr(mapping, "knowing") and (read is None or inspect.isgeneratorfunction(read))
@@ -34,7 +34,7 @@ def goes_in_step(mapping: Map) -> bool:
 class LockStep:
     """Follows a map as `Refines` does, a step at a time; each run by itself, where the map tells several apart."""
 
-    def __init__(self, mapping: Map, nodes: tuple[str, ...]) -> None:
+    def __init__(self, mapping: LogMap, nodes: tuple[str, ...]) -> None:
         self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
         self._run_of = getattr(mapping, "run_of", None)
         self._followers: dict[Hashable, _Follower] = {}
@@ -83,7 +83,7 @@ class _Follower:
         header: what comes before the first note.
     """
 
-    def __init__(self, mapping: Map, header: tuple[Event, ...]) -> None:
+    def __init__(self, mapping: LogMap, header: tuple[Event, ...]) -> None:
         self._mapping, self._validator = mapping, begun(mapping)
         self._events: Numbering[Event] = Numbering()
         self._readings: Numbering[tuple[tuple[Event, ...], int]] = Numbering()
@@ -128,7 +128,7 @@ class _Follower:
         return self._readings.number(None if memory is None else (memory, last), (past, len(given))), new, last
 
 
-def _paused(mapping: Map, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
+def _paused(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
     """The variables of the map's `read` when it asks for the next note, what it has given until then, and what after."""
     if not hasattr(mapping, "read"):
         return (), list(past), []

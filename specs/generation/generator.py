@@ -111,7 +111,9 @@ class PlayedStage:
 
     def permits(self) -> int:
         """See `planting.Stage`; a lock that knows its holder is not released by whoever has left."""
-        return (self._order.size or 1) + (0 if getattr(self._objects.model, "by_process", False) else self._lost_releases)
+        return (self._order.size or 1) + (
+            0 if getattr(self._objects.model, "by_process", False) else self._lost_releases
+        )
 
     def _after(self, held: Any, call: Call) -> tuple[Any, Value]:
         """What an object would hold after the call if it `held` that, and the answer."""

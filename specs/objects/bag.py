@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import ClassVar
 
 from ...histories.errors import MalformedHistory
 from ...histories.values import Value, to_json
-from ..model import ActsAs, Call
+from ..model import ActsAs, AsRow, Call
 from .queue import IN_WORDS_OF_QUEUES, Queue, Waiting
 
 
@@ -15,12 +15,16 @@ class Bag(Queue):
     """A queue without an order: `enqueue` adds its argument, `dequeue` takes any element, and `peek` shows any."""
 
     name: ClassVar = "bag"
-    ends: ClassVar[Mapping[str, int]] = {}
 
     @property
     def acts_as(self) -> ActsAs | None:
         """It is decided without a search where nothing waits at first."""
         return self._kind(IN_WORDS_OF_QUEUES)
+
+    @property
+    def as_row(self) -> AsRow | None:
+        """A queue in which a take reaches all."""
+        return None if self.initial() else AsRow(self.ends, reach=2**31)
 
     def _with(self, state: Waiting, element: Value) -> Waiting:
         return tuple(sorted((*state, element), key=to_json))  # so that two with the same elements are the same
@@ -36,6 +40,7 @@ class PriorityQueue(Bag):
     """
 
     name: ClassVar = "priority-queue"
+    tells_all: ClassVar = False
 
     @property
     def acts_as(self) -> ActsAs | None:

@@ -128,7 +128,7 @@ class ElementSet:
             yield Touch(element, held(element, result is not adds) if says else MISSING, held(element, adds))
         elif call.action == "contains" and result is not MISSING:
             yield Touch(element, held(element, result)) if isinstance(result, bool) else NEVER_SO
-        elif result is not MISSING:
+        elif not isinstance(result, Missing):
             shown = dict.fromkeys(map(to_json, self.shows(call, result)), True)
             if len(shown) < len(self.shows(call, result)):
                 yield NEVER_SO

@@ -50,13 +50,14 @@ class Mutex:
     def step(self, state: LockState, call: Call) -> Iterator[tuple[LockState, Value]]:
         """The lock afterwards, and whether it was taken or given back."""
         if call.action == "acquire" and self._may_take(state, call):
-            yield LockState(self._who(call), state.times + 1, state.fence), True
+            yield LockState(self.who(call), state.times + 1, state.fence), True
         elif call.action == "release" and self._may_give_back(state, call):
             yield LockState(state.holder if state.times > 1 else None, state.times - 1, state.fence), True
         else:
             yield state, False
 
-    def _who(self, call: Call) -> Value:  # noqa: ARG002  # other locks tell clients apart
+    def who(self, call: Call) -> Value:  # noqa: ARG002  # other locks tell clients apart
+        """Who holds the lock if this call takes it."""
         return None
 
     def _may_take(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
@@ -73,7 +74,7 @@ class Mutex:
         """It is held by whoever gives it back first."""
         first = next((call for call, _ in told if call.action == "release"), None)
         if first is not None:
-            yield LockState(self._who(first), 1)
+            yield LockState(self.who(first), 1)
 
     def explain(self, state: LockState, call: Call) -> str:  # noqa: ARG002  # there is one lock to a key
         """Who holds it, in words."""
@@ -88,11 +89,12 @@ class OwnedMutex(Mutex):
     name: ClassVar = "owned-mutex"
     by_process: ClassVar = True
 
-    def _who(self, call: Call) -> Value:
+    def who(self, call: Call) -> Value:
+        """Whom the call names, or else its process."""
         return call.process if call.argument is None else call.argument
 
     def _may_give_back(self, state: LockState, call: Call) -> bool:
-        return state.times > 0 and same(state.holder, self._who(call))
+        return state.times > 0 and same(state.holder, self.who(call))
 
 
 class ReentrantMutex(OwnedMutex):

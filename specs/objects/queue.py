@@ -43,7 +43,7 @@ class Queue:
     @property
     def as_row(self) -> AsRow | None:
         """Where elements come and go, if none waits at first."""
-        return AsRow(self.ends) if self.ends and not self.initial() else None
+        return None if self.initial() else AsRow(self.ends)
 
     def _kind(self, words: Mapping[str, str]) -> ActsAs | None:
         return None if self.initial() else ActsAs(self.name, words)
@@ -74,6 +74,11 @@ class Queue:
                 yield state if call.action == "peek" else (*state[:place], *state[place + 1 :]), state[place]
         else:
             yield state, None
+
+    def together(self, state: Waiting, calls: Sequence[Call]) -> Iterator[tuple[Waiting, Sequence[Value]]]:
+        """Where that is allowed, takes at the same moment all get the same element."""
+        if all(call.action == calls[0].action and call.action not in self.acknowledgements for call in calls):
+            yield from ((after, [element] * len(calls)) for after, element in self.step(state, calls[0]))
 
     def _with(self, state: Waiting, element: Value) -> Waiting:
         return (*state, element)

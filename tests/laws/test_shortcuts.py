@@ -13,8 +13,8 @@ from random import Random
 
 import pytest
 
-from upheld import native, read_history
-from upheld.checkers.linearizability import Linearizable
+from upheld import check_linearizability, native, read_history
+from upheld.checkers.linearizability import Linearizable, bounds
 from upheld.checkers.linearizability.conditions import under
 from upheld.checkers.linearizability.engine import engine_for
 from upheld.checkers.linearizability.prepare import prepare
@@ -34,7 +34,7 @@ from upheld.testing.execution import Execution, Use
 
 HISTORIES = 3_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
 STARTS = {"bounded-queue": 2, "blocking-queue": 2, "relaxed-queue": 2, "lru-cache": 2, "kv of strings": ""}
-NAMES = "register cas-register kv lossy-map multi-register counter bank set queue stack deque priority-queue"
+NAMES = "register cas-register kv lossy-map multi-register counter bank set queue stack deque priority-queue owned-mutex reentrant-mutex fenced-mutex"
 
 
 def history_of(name, model, dice):
@@ -100,13 +100,13 @@ def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(nam
 
 
 LONG = HISTORIES // 40
-REPAIRED = ["cas-register", "kv", "lossy-map", "multi-register", "set", "queue", "stack", "deque", *STARTS]
+REPAIRED = ["cas-register", "kv", "lossy-map", "multi-register", "set", "queue", "stack", "deque", "bag", *STARTS]
+CACHE = {"model": "lru-cache", "size": 4, "keys": 8}
 CROWDED = [
     {"model": "kv"},
     {"model": "cas-register", "values": 5},
     {"model": "multi-register"},
     {"model": "deque"},
-    {"model": "lru-cache", "size": 4, "keys": 8},
     {"model": "bounded-queue", "size": 4},
     {"model": "relaxed-queue", "size": 3},
 ]
@@ -152,7 +152,7 @@ def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_searc
     assert not met["nothing"] or name == "lru-cache"  # that a key is gone too early is left to the search
 
 
-@pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])
+@pytest.mark.parametrize("order", [*CROWDED, CACHE], ids=lambda order: order["model"])
 def test_the_engines_take_the_same_steps_among_many_clients_of_which_some_hear_no_answer(order, tmp_path) -> None:
     for seed in range(LONG):
         history = generated(tmp_path, **order, operations=400, processes=16, pending=0.2, seed=seed)
@@ -188,3 +188,27 @@ def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
         case = prepare(history_of(name, model, Random(seed)), model)
         one, other = (engine_for(case, engine).search(case.shards) for engine in ("pure", native.ENGINE))
         assert [(each.steps, each.stuck) for each in one] == [(each.steps, each.stuck) for each in other], seed
+
+
+def test_a_cache_that_is_left_open_is_not_refuted_for_what_a_register_may_not_do(tmp_path) -> None:
+    assert word(check_linearizability(generated(tmp_path, **CACHE), steps_max=10)) == "undecided"
+
+
+@pytest.mark.parametrize("anomaly", ["", "stale-read"])
+def test_keys_that_are_decided_side_by_side_have_the_same_verdict(anomaly, tmp_path, monkeypatch) -> None:
+    history = generated(tmp_path, model="register", keys=5, pending=0.1, failing=0.1, anomaly=anomaly)
+    alone = Linearizable().check(history)
+    monkeypatch.setattr("upheld.checkers.linearizability.direct.natively.LONG", 10)
+    assert Linearizable().check(history) == alone
+
+
+@pytest.mark.parametrize("name", ["bank", "counter"])
+def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch, tmp_path) -> None:
+    crowded = generated(tmp_path, model=name, processes=64, pending=0.2, anomaly="stale-read")
+    assert Linearizable(steps_max=1_000).check(crowded).method == "the bounds of a sum"
+    monkeypatch.setattr(bounds, "SOME", 0)
+    model = MODELS[name](WORKLOADS[name].initial)
+    cases = [prepare(history_of(name, model, Random(seed)), model) for seed in range(HISTORIES)]
+    assert {engine_for(case, None).search(case.shards)[0].refuted for case in cases if bounds.out_of_bounds(case)} == {
+        True
+    }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from . import chains, namesakes
-from .operations import Core, Deed, Operations, Order, Told
+from .operations import Core, Deed, Linearization, Operations, Told
 
 METHOD: Final = "the elements that were seen"
 RULE: Final = "a read shows all that was appended before it, once, and in one order for everybody"
@@ -16,7 +16,7 @@ DEEDS: Final = {
 }
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In time linear in the operations and the elements of the answers."""
     found = chains.decide(operations)
     return namesakes.decide(operations) if found is None else found

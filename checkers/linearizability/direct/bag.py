@@ -6,8 +6,8 @@ So elements know nothing of each other, but for those who find the bag empty.
 from __future__ import annotations
 
 from . import containers
-from .containers import Contents, Kind, Soonest, Vain
-from .operations import Core, Operations, Order
+from .containers import Contents, Discipline, Soonest, Vain
+from .operations import Core, Linearization, Operations
 from .queue import DEEDS
 
 __all__ = ["DEEDS", "METHOD", "decide"]
@@ -15,9 +15,9 @@ __all__ = ["DEEDS", "METHOD", "decide"]
 METHOD = "when elements came and went"
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In nearly linear time."""
-    return containers.decide(Kind(_order, _due, containers.of_one), operations)
+    return containers.decide(Discipline(_order, _due, containers.of_one), operations)
 
 
 def _order(contents: Contents) -> list[int]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
-from .operations import Core, Operations, Order
+from .operations import Core, Linearization, Operations
 from .ranks import Reversed, by_rank
 from .zones import Zone, ZoneClash, ordered
 
@@ -28,14 +28,14 @@ class ChainClash(Exception):  # it is an answer, and no error
         self.core = Core(sorted(set(operations)))
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In time linear in the operations and the elements of the answers; None where something is added again."""
     adds = [each for each in range(len(operations)) if operations.deed[each] != GET]
     adder = {operations.first[each]: each for each in adds}
     if len(adder) < len(adds):
         return None
     try:
-        return Order(_Chains(operations, adder).order())
+        return Linearization(_Chains(operations, adder).order())
     except ChainClash as found:
         return found.core
 

@@ -10,7 +10,7 @@ from heapq import heappop, heappush
 from typing import Final
 
 from .events import events
-from .operations import Core, Deed, Operations, Order, Told
+from .operations import Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the number of additions"
@@ -22,7 +22,7 @@ ADD, LOOK = range(2)
 DEEDS: Final = {"add": Deed(ADD, Told.ONE), "look": Deed(LOOK, answer=Told.NUMBER)}
 
 
-def decide(operations: Operations) -> Order | Core:
+def decide(operations: Operations) -> Linearization | Core:
     """In time linear in the operations, and logarithmic in those at once."""
     rank: dict[int, int] = {}
     least: dict[int, int] = {}  # there are at least so many when somebody looks
@@ -47,7 +47,7 @@ def decide(operations: Operations) -> Order | Core:
                 rank[each] = 2 * needed
     order = by_rank(operations, rank)
     assert not isinstance(order, Reversed), "each took effect while it was open"
-    return Order(order)
+    return Linearization(order)
 
 
 def _too_few(operations: Operations, look: int) -> list[int]:

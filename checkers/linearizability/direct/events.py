@@ -8,7 +8,7 @@ from typing import NamedTuple
 from .operations import NEVER, Operations
 
 
-class Event(NamedTuple):
+class Boundary(NamedTuple):
     """An operation begins or ends, as the one at this place."""
 
     place: int
@@ -16,8 +16,8 @@ class Event(NamedTuple):
     is_end: bool
 
 
-def events(operations: Operations) -> Sequence[Event]:
+def events(operations: Operations) -> Sequence[Boundary]:
     """What happened at each place, from the first one on."""
-    begins = [Event(place, each, is_end=False) for each, place in enumerate(operations.began)]
-    ends = [Event(place, each, is_end=True) for each, place in enumerate(operations.ended) if place != NEVER]
+    begins = [Boundary(place, each, is_end=False) for each, place in enumerate(operations.began)]
+    ends = [Boundary(place, each, is_end=True) for each, place in enumerate(operations.ended) if place != NEVER]
     return sorted(begins + ends)

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Final
 
 from .events import events
-from .operations import Core, Deed, Operations, Order, Told
+from .operations import Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the elements that were seen"
@@ -20,7 +20,7 @@ ADD, LOOK = range(2)
 DEEDS: Final = {"add": Deed(ADD, Told.VALUE), "look": Deed(LOOK, answer=Told.LIST)}
 
 
-def decide(operations: Operations) -> Order | Core:
+def decide(operations: Operations) -> Linearization | Core:
     """In time linear in the operations and the elements of the answers."""
     adder: dict[int, int] = {}
     for each in range(len(operations)):
@@ -31,7 +31,7 @@ def decide(operations: Operations) -> Order | Core:
         return seen
     found = by_rank(operations, _ranks(operations, adder, seen))
     if not isinstance(found, Reversed):
-        return Order(found)
+        return Linearization(found)
     added = all(operations.deed[each] == ADD for each in found)
     return Core(sorted({*found, *([seen[operations.first[found.second]]] if added else [])}))
 

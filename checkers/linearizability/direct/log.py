@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from .events import events
-from .operations import NULL, Core, Deed, Operations, Order, Told
+from .operations import NULL, Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the offsets that were answered"
@@ -35,10 +35,10 @@ class Doubtful(Exception):  # likewise
     """Nobody can say who appended what was read."""
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In time linear in the operations; None where it is doubtful who appended what was read."""
     try:
-        return Order(_Entries(operations).order())
+        return Linearization(_Entries(operations).order())
     except OffsetClash as found:
         return found.core
     except Doubtful:

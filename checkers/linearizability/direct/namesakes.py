@@ -14,13 +14,13 @@ import msgspec
 
 from . import chains
 from .chains import APPEND, GET, PUT
-from .operations import UNTOLD, Core, Operations, Order
+from .operations import UNTOLD, Core, Linearization, Operations
 
 MANY: Final = 8
 """Where more operations add the same, nobody tries to tell them apart."""
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """As if each operation added something of its own. Where it is a guess who did, an order counts, and a core does not."""
     namesakes = _Namesakes(operations)
     if any(len(namesakes.adders.get(element, ())) > MANY for seen in operations.lists for element in seen):

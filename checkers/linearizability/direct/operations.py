@@ -91,7 +91,7 @@ class Operations(msgspec.Struct):
         return self.ended[operation] == NEVER
 
 
-class Order(msgspec.Struct, frozen=True):
+class Linearization(msgspec.Struct, frozen=True):
     """The numbers of operations in an order that explains every answer; pending ones that took no effect are not in it."""
 
     operations: Sequence[int]

@@ -8,11 +8,11 @@ import numpy as np
 
 from .containers import TAKE
 from .operations import NULL, Deed, Told
-from .telling import Columns
+from .telling import ToldColumns
 from .values import Integers
 
 
-def with_origins(columns: Columns, deeds: Iterable[Deed], rows: Integers, core: Iterable[int]) -> list[int]:
+def with_origins(columns: ToldColumns, deeds: Iterable[Deed], rows: Integers, core: Iterable[int]) -> list[int]:
     """The core, a writer among these rows for each value that it found, and likewise for what those found."""
     by_number = {deed.number: deed for deed in deeds}
     pairs = [number for number, deed in by_number.items() if deed.argument is Told.PAIR]
@@ -33,7 +33,7 @@ def with_origins(columns: Columns, deeds: Iterable[Deed], rows: Integers, core: 
     return list(kept)
 
 
-def with_elements(columns: Columns, rows: Integers, core: list[int]) -> list[int]:
+def with_elements(columns: ToldColumns, rows: Integers, core: list[int]) -> list[int]:
     """The core of a container, all else that was done to its elements, and the takes whose answers got lost."""
     elements = np.setdiff1d(np.concatenate((columns.first[core], columns.answer[core])), [NULL])
     is_lost = (columns.ended[rows] < 0) & (columns.deed[rows] == TAKE)
@@ -45,7 +45,7 @@ def _silent(deeds: Iterable[Deed]) -> list[int]:
     return [deed.number for deed in deeds if deed.answer is Told.NOTHING]
 
 
-def _found(columns: Columns, deed: Deed, each: int) -> Iterable[int]:
+def _found(columns: ToldColumns, deed: Deed, each: int) -> Iterable[int]:
     answer = int(columns.answer[each])
     if deed.argument is Told.PAIR:
         return [] if answer == -1 else [int(columns.first[each])]
@@ -54,7 +54,7 @@ def _found(columns: Columns, deed: Deed, each: int) -> Iterable[int]:
     return [answer] if answer < columns.values else columns.lists.of(answer - columns.values)
 
 
-def _nearest(columns: Columns, writers: Integers, reader: int) -> int:
+def _nearest(columns: ToldColumns, writers: Integers, reader: int) -> int:
     """The last one that began in time, and did not fail if there is such a one; else the first."""
     if len(writers) == 1:
         return int(writers[0])

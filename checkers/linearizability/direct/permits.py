@@ -13,7 +13,7 @@ from heapq import heappop, heappush
 from typing import Final, NamedTuple
 
 from .events import events
-from .operations import NEVER, Core, Deed, Operations, Order, Told
+from .operations import NEVER, Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "who changed something, and when"
@@ -36,7 +36,7 @@ class NobodyLeft(NamedTuple):
     at: int
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In time linear in the operations, and logarithmic in those at once; a few times that where there is no order.
 
     With several permits, it is a guess who took the others when somebody got none. If that goes wrong, such answers do not
@@ -47,7 +47,7 @@ def decide(operations: Operations) -> Order | Core | None:
     if stuck is None:
         order = by_rank(operations, found.rank)
         assert not isinstance(order, Reversed), "each took effect while it was open"
-        return Order(order)
+        return Linearization(order)
     if operations.size > 1:
         stuck = _Permits(operations, looks=False).run(NEVER, lambda _: True)
     return None if stuck is None else _core(operations, stuck)

@@ -10,17 +10,17 @@ from itertools import groupby
 from typing import Final
 
 from . import containers
-from .containers import ADD, Clash, Contents, Element, Free, Kind, Nested, Soonest, vain_moments
-from .operations import Core, Deed, Operations, Order, Told
+from .containers import ADD, Clash, Contents, Discipline, Element, Free, Nested, Soonest, vain_moments
+from .operations import Core, Deed, Linearization, Operations, Told
 from .queue import DEEDS as OF_QUEUES
 
 METHOD: Final = "which elements were there when others came out"
 DEEDS: Final = {**OF_QUEUES, "add": Deed(ADD, Told.RANKED)}
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In nearly linear time."""
-    return containers.decide(Kind(_order, _due, containers.of_one), operations)
+    return containers.decide(Discipline(_order, _due, containers.of_one), operations)
 
 
 def _order(contents: Contents) -> list[int]:

@@ -6,15 +6,15 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TypeAlias
 
-from .operations import NEVER, UNTOLD, Core, Operations, Order
-from .telling import Columns
+from .operations import NEVER, UNTOLD, Core, Linearization, Operations
+from .telling import ToldColumns
 
 Answer: TypeAlias = tuple[Sequence[int] | None, int | None]
 """For an object: its operations in order, and None; a core, and the operation that ended with the first impossible event; or
 twice None, where the algorithm leaves it open. Operations by their place in the columns."""
 
 
-def decide(columns: Columns, algorithm: ModuleType) -> list[Answer]:
+def decide(columns: ToldColumns, algorithm: ModuleType) -> list[Answer]:
     """The answer for each object."""
     rows: list[list[int]] = [[] for _ in columns.keys]
     for row, number in enumerate(columns.object.tolist()):
@@ -25,11 +25,11 @@ def decide(columns: Columns, algorithm: ModuleType) -> list[Answer]:
 
 def _answer(history: _History, rows: Sequence[int], algorithm: ModuleType) -> Answer:
     operations, kept = history.until(None, rows)
-    found: Order | Core | None = algorithm.decide(operations)
+    found: Linearization | Core | None = algorithm.decide(operations)
     if found is None:
         return None, None
     told = [kept[each] for each in found.operations]
-    return (told, None) if isinstance(found, Order) else _first_impossible(history, rows, algorithm, told)
+    return (told, None) if isinstance(found, Linearization) else _first_impossible(history, rows, algorithm, told)
 
 
 def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleType, core: Sequence[int]) -> Answer:
@@ -55,7 +55,7 @@ def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleT
 
 
 class _History:
-    def __init__(self, columns: Columns) -> None:
+    def __init__(self, columns: ToldColumns) -> None:
         self.deed, self.failed = columns.deed.tolist(), columns.failed.tolist()
         self.first, self.second, self.answer = (
             column.tolist() for column in (columns.first, columns.second, columns.answer)

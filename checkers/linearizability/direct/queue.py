@@ -16,14 +16,14 @@ from .containers import (
     TAKE,
     Clash,
     Contents,
+    Discipline,
     Element,
-    Kind,
     Soonest,
     Vain,
     Window,
     in_both,
 )
-from .operations import Core, Deed, Operations, Order, Told
+from .operations import Core, Deed, Linearization, Operations, Told
 
 METHOD: Final = "the order in which elements came and went"
 DEEDS: Final = {
@@ -33,9 +33,9 @@ DEEDS: Final = {
 }
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In nearly linear time."""
-    return containers.decide(Kind(_order, _due, containers.of_one), operations)
+    return containers.decide(Discipline(_order, _due, containers.of_one), operations)
 
 
 def _order(contents: Contents) -> list[int]:

@@ -6,9 +6,9 @@ from typing import Final
 
 from . import rewrites
 from .cell import CAS, READ, SWAP, WRITE, is_absurd
-from .operations import Core, Deed, Operations, Order, Told
+from .operations import Core, Deed, Linearization, Operations, Told
 from .refusals import placed
-from .written_once import Impossible, Values
+from .written_once import Impossible, UniqueWrites
 
 METHOD: Final = "matching reads with writes"
 DEEDS: Final = {
@@ -20,7 +20,7 @@ DEEDS: Final = {
 }
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In nearly linear time, unless values are written again.
 
     None where it is doubtful who was seen, or a `cas` was refused that only another order explains.
@@ -28,11 +28,11 @@ def decide(operations: Operations) -> Order | Core | None:
     absurd = next((each for each in range(len(operations)) if is_absurd(operations, each)), None)
     if absurd is not None:
         return Core([absurd])
-    values = Values(operations)
+    values = UniqueWrites(operations)
     if not values.are_unique():
         return rewrites.decide(operations)
     try:
         order = placed(operations, values.order())
     except Impossible as problem:
         return Core(sorted(values.with_refused(set(problem.operations))))
-    return None if order is None else Order(order)
+    return None if order is None else Linearization(order)

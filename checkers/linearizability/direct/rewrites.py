@@ -15,15 +15,15 @@ from typing import Final
 from msgspec.structs import replace
 
 from .cell import CAS, SWAP, found, left
-from .operations import NULL, Core, Operations, Order
+from .operations import NULL, Core, Linearization, Operations
 from .refusals import placed
-from .written_once import Impossible, Values
+from .written_once import Impossible, UniqueWrites
 
 WAYS: Final = 64
 """So many ways are tried."""
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In nearly linear time, as often as there are ways."""
     writers = _Writers(operations)
     seen = {
@@ -35,11 +35,11 @@ def decide(operations: Operations) -> Order | Core | None:
     core = set[int]()
     for way in islice(_ways(seen, len(operations) + 1), WAYS if all_tried else 1):
         try:
-            order = placed(operations, Values(writers.apart(way)).order())
+            order = placed(operations, UniqueWrites(writers.apart(way)).order())
         except Impossible as problem:
             core.update(problem.operations)
         else:
-            return None if order is None else Order(order)
+            return None if order is None else Linearization(order)
     return Core(sorted(writers.proof(core))) if all_tried else None
 
 

@@ -14,12 +14,11 @@ from .... import native
 from ....histories.columns import ABSENT
 from ....histories.history import History
 from ....histories.values import Value
-from ....specs.consistency.lattice import Contradiction
 from ....specs.model import Model, acts_as
-from . import pure
+from . import natively, pure
 from .algorithms import ALGORITHMS
 from .origins import with_elements, with_origins
-from .telling import Columns, columns_of
+from .telling import ToldColumns, columns_of
 from .values import Unfit
 
 Integers = npt.NDArray[np.int64]
@@ -58,7 +57,7 @@ class Settled:
     """
 
     def __init__(
-        self, history: History, columns: Columns, algorithm: ModuleType, answers: Sequence[pure.Answer]
+        self, history: History, columns: ToldColumns, algorithm: ModuleType, answers: Sequence[pure.Answer]
     ) -> None:
         self.history, self._columns = history, columns
         self.method: str = algorithm.METHOD
@@ -181,21 +180,6 @@ def settled(history: History, model: Model[Any], engine: str | None) -> Settled 
             acts = acts.otherwise
             continue
         is_native = native.core is not None and engine != "pure"
-        answers = _natively(columns, acts.kind) if is_native else pure.decide(columns, algorithm)
+        answers = natively.decide(columns, acts.kind) if is_native else pure.decide(columns, algorithm)
         return Settled(history, columns, algorithm, answers)
     return None
-
-
-def _natively(columns: Columns, kind: str) -> list[pure.Answer]:
-    assert native.core is not None
-    answers: list[pure.Answer | None] = native.core.decide_directly(
-        kind,
-        (columns.object, len(columns.keys)),
-        columns.deed,
-        (columns.first, columns.second, columns.answer),
-        (columns.began, columns.ended, columns.failed),
-        (*columns.lists, columns.values, columns.size),
-    )
-    if None in answers:
-        raise Contradiction(f"an order of {kind} was found that they do not follow")
-    return answers  # type: ignore[return-value]

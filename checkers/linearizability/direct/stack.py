@@ -10,16 +10,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from . import containers
-from .containers import Contents, Element, Free, Kind, Nested, Pile, vain_moments
-from .operations import Core, Operations, Order
+from .containers import Contents, Discipline, Element, Free, Nested, Pile, vain_moments
+from .operations import Core, Linearization, Operations
 from .queue import DEEDS, METHOD
 
 __all__ = ["DEEDS", "METHOD", "decide"]
 
 
-def decide(operations: Operations) -> Order | Core | None:
+def decide(operations: Operations) -> Linearization | Core | None:
     """In nearly linear time."""
-    return containers.decide(Kind(_order, _due, _because), operations)
+    return containers.decide(Discipline(_order, _due, _because), operations)
 
 
 def _order(contents: Contents) -> list[int]:

@@ -16,10 +16,10 @@ from ....histories.values import Value
 from ....specs.model import ActsAs, Model, acknowledgements
 from .lists import Lists
 from .operations import Deed, Told
-from .values import Integers, Unfit, Values, unfit
+from .values import Integers, Unfit, ValueCodes, unfit
 
 
-class Columns(msgspec.Struct, frozen=True, kw_only=True):
+class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
     """All operations of a history, in the order in which they began, those that failed among them.
 
     `object` is the number of an object; those that have operations that may have taken effect come first, in the order in
@@ -46,7 +46,7 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
     """Whose answers could have been others."""
 
 
-def columns_of(history: History, model: Model[Any], acts: ActsAs, deeds: Mapping[str, Deed]) -> Columns:
+def columns_of(history: History, model: Model[Any], acts: ActsAs, deeds: Mapping[str, Deed]) -> ToldColumns:
     """The columns of this history, if the algorithm can read it.
 
     Raises:
@@ -66,7 +66,7 @@ class _Telling:
         self.action = self.events.action[begins]
         self.argument = self.events.value[begins].astype(np.int64)
         self.result = np.where(self.is_ok, self.events.value[ends], ABSENT).astype(np.int64)
-        self.values, self.size = Values(self.events.values, acts.start), acts.size
+        self.values, self.size = ValueCodes(self.events.values, acts.start), acts.size
         self.deeds = {code: self._deed(code, acts, deeds) for code in np.flatnonzero(np.bincount(self.action)).tolist()}
 
     def _deed(self, action: int, acts: ActsAs, deeds: Mapping[str, Deed]) -> Deed:
@@ -75,7 +75,7 @@ class _Telling:
             raise Unfit
         return deeds[word]
 
-    def columns(self) -> Columns:
+    def columns(self) -> ToldColumns:
         """Everything, deed by deed."""
         count = len(self.pairing)
         first, second, answer = (np.zeros(count, dtype=np.int64) for _ in range(3))
@@ -92,7 +92,7 @@ class _Telling:
         keys, numbers = numbered(self.events.key[self.pairing.invocation][by_outcome])
         place = np.empty_like(numbers)
         place[by_outcome] = numbers
-        return Columns(
+        return ToldColumns(
             object=place,
             keys=keys,
             deed=number,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from .operations import Core, Deed, Operations, Order, Told
+from .operations import Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
 METHOD: Final = "the numbers that were given out"
@@ -17,12 +17,12 @@ TAKE, LOOK = range(2)
 DEEDS: Final = {"take": Deed(TAKE, Told.EMPTY, Told.NUMBER), "look": Deed(LOOK, answer=Told.NUMBER)}
 
 
-def decide(operations: Operations) -> Order | Core:
+def decide(operations: Operations) -> Linearization | Core:
     """In time linear in the operations."""
     deed, answer = operations.deed, operations.answer
     told = [each for each in range(len(operations)) if not operations.is_pending(each)]
     if not told:
-        return Order([])
+        return Linearization([])
     highest = max(reversed(told), key=lambda each: (answer[each], deed[each] == TAKE))
     needed = answer[highest]
     if needed > len(operations):
@@ -41,7 +41,7 @@ def decide(operations: Operations) -> Order | Core:
     rank = {each: 2 * answer[each] for each in told}
     rank.update((each, 2 * ticket + 1) for ticket, each in taker.items())
     found = by_rank(operations, rank)
-    return _core(operations, found) if isinstance(found, Reversed) else Order(found)
+    return _core(operations, found) if isinstance(found, Reversed) else Linearization(found)
 
 
 def _core(operations: Operations, found: Reversed) -> Core:

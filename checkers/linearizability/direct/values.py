@@ -34,7 +34,7 @@ class Unfit(Exception):  # it is no error: the search decides instead
     """Something in the history is not as an algorithm needs it."""
 
 
-class Values:
+class ValueCodes:
     """The values of a history, told in one number each.
 
     A value is told by its code, one more than in the history; but 0 is what was there at first, mostly null. A number that

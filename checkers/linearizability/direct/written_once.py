@@ -25,7 +25,7 @@ class Impossible(Exception):  # it is what was asked for
         self.operations = list(operations)
 
 
-class Values:
+class UniqueWrites:
     """The values that were there.
 
     Attributes:

@@ -74,7 +74,7 @@ class _Origins:
             ways.append((self.writers(cells.LEAVES, cell, value), None))
         for writers, before in ways:
             if len(some := writers[writers != reader]):
-                writer = self.nearest(some, reader)
+                writer = self.nearest(some, reader, cell)
                 self.kept.add(writer)
                 yield from self.looks(writer) if before is None else [(writer, cells.FINDS, cell, before)]
 
@@ -83,9 +83,14 @@ class _Origins:
         found: Integers = self.writer[near][(self.kind[near] == kind) & (self.cell[near] == cell)]
         return found
 
-    def nearest(self, writers: Integers, reader: int) -> int:
+    def is_last(self, writers: Integers, cell: int) -> bool:
+        """Whether the cell holds what one of them wrote where the order ends."""
+        places = self.places[self.writer[self.cell == cell]]
+        return bool(self.places[writers].max() == places[places != NEVER].max())
+
+    def nearest(self, writers: Integers, reader: int, cell: int) -> int:
         in_time = writers[self.shard.began[writers] < self.shard.ended[reader]]
         played = in_time[self.places[in_time] < self.places[reader]]
-        if len(played) and self.places[reader] != NEVER:
+        if len(played) and (self.places[reader] != NEVER or self.is_last(played, cell)):
             return int(played[np.argmax(self.places[played])])
         return int(in_time[np.argmax(self.shard.ended[in_time])] if len(in_time) else writers[0])

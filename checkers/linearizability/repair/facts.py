@@ -88,7 +88,7 @@ def _of_cells(model: Any, forms: Sequence[Form], outside: Outside) -> FormFacts 
         is_exact &= {*map(type, values.values)} <= {str, type(None)}
         joins += _joins(values, {*left[appends].tolist()}, {*found.tolist(), *missed.tolist()} - {ABSENT})
     if outside == "anything":  # to find what somebody outside may have written is as good as to write it
-        is_foreign = (found != ABSENT) & ~np.isin(found, _made_inside(left[~appends], joins))
+        is_foreign = (found != ABSENT) & ~np.isin(found, _made_inside(left[~appends].tolist(), joins))
         left, found = np.where(is_foreign & (left == ABSENT), found, left), np.where(is_foreign, ABSENT, found)
         missed[:] = ABSENT
     kinds = (
@@ -99,7 +99,9 @@ def _of_cells(model: Any, forms: Sequence[Form], outside: Outside) -> FormFacts 
     )
     table, starts = _tabled(len(forms), whose, Table().codes(names), kinds)
     joined, optional = np.array(joins, dtype=np.int64).reshape(-1, 3), [form.optional for form in forms]
-    return FormFacts("cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else cells.ANY, room)
+    return FormFacts(
+        "cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else cells.ANY, room
+    )
 
 
 def _joins(values: Table, appended: set[int], seen: set[int]) -> Iterator[Join]:
@@ -118,12 +120,12 @@ def _joins(values: Table, appended: set[int], seen: set[int]) -> Iterator[Join]:
                         waiting.append(before)
 
 
-def _made_inside(written: Integers, joins: Sequence[Join]) -> list[int]:
+def _made_inside(written: Sequence[int], joins: Sequence[Join]) -> list[int]:
     """The values that are written, or made by appends of such alone."""
     longer: dict[int, list[int]] = {}
     for before, _, whole in joins:
         longer.setdefault(before, []).append(whole)
-    made = {*written.tolist(), *(whole for before, _, whole in joins if before != whole)}
+    made = {*written, *(whole for before, _, whole in joins if before != whole)}
     foreign = [*(longer.keys() - made)]
     for value in foreign:
         foreign += longer.pop(value, ())

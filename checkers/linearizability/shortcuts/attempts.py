@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Sequence
 from functools import partial
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, cast
 
 import numpy as np
 from msgspec.structs import replace
@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from ....histories.columns import numbered
 from ....specs.consistency.lattice import Contradiction
 from ....specs.model import is_shipped, member
+from ....specs.objects.mutex import OwnedMutex
 from ....specs.objects.queue import Queue
 from ...reads_from.traced import Outside
 from ..engine import Searcher, budget
@@ -22,6 +23,7 @@ from ..search import Found, Stretch, Transition
 from ..transitions import START
 from .anchors import stretches
 from .elements import overdrawn
+from .holders import both_holding
 
 FEW: Final = 40
 """A counter-example is looked for among so many operations without a shortcut."""
@@ -43,10 +45,14 @@ def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_ref
     Raises:
         Contradiction: a repair gave an order that does not keep real time, or a proof that has an order.
     """
-    if not any(member(case.model, name) for name in ("touches", "as_row", "leaves")):
+    is_owned = isinstance(case.model, OwnedMutex) and is_shipped(case.model) and not case.model.initial().times
+    if not is_owned and not any(member(case.model, name) for name in ("touches", "as_row", "leaves")):
         return engine.search(case.shards, steps_max=steps_max)
     every = [Attempts(shard, case.forms, engine, budget(shard, steps_max)) for shard in case.shards]
-    _repair([each for each in every if len(each.shard) > SOME])
+    long = [each for each in every if len(each.shard) > SOME]
+    for attempts in long if is_owned else ():
+        attempts.by_holders()
+    _repair(long)
     _search(engine, [(each, min(_short(each.shard), each.remaining)) for each in every if not each.found.decided])
     _repair([each for each in every if len(each.shard) <= SOME and not each.found.decided])
     for attempts in every:
@@ -171,6 +177,11 @@ class Attempts:
             if np.any(self.shard.ended[order] < np.maximum.accumulate(self.shard.began[order])):
                 raise Contradiction("a repaired order does not keep real time")
             self.found = Found(order.astype(np.uint32), self.found.steps, None, decided=True)
+
+    def by_holders(self) -> None:
+        """Look for two who held a lock at once."""
+        if part := both_holding(self.shard, self.forms, cast("OwnedMutex", self.forms.model)):
+            self._refute(Stretch(self.shard.only(part), START))
 
     def by_elements(self) -> None:
         """Look for an element that left a container more often than it came."""

@@ -85,7 +85,8 @@ pub fn repair<E>(
                 .run(shard.steps_max, poll)
         }
         Kind::Cells { start, room, joins } => {
-            let cache = cache::Cache::new(cells::Cells::new(&facts, &spans, *start, joins), &facts, &spans, *start, *room);
+            let cache =
+                cache::Cache::new(cells::Cells::new(&facts, &spans, *start, joins), &facts, &spans, *start, *room);
             Solver::new(cache, Lineup::new(&spans, optional)).run(shard.steps_max, poll)
         }
         Kind::Row { room, reach } => {

@@ -1,8 +1,8 @@
-"""Strict, durable and local linearizability, and queues that wait or keep their order only roughly."""
+"""Strict, durable, local and set-linearizability, and queues that wait or keep their order only roughly."""
 
 from __future__ import annotations
 
-from itertools import product
+from itertools import combinations, product
 from random import Random
 
 import pytest
@@ -15,7 +15,7 @@ from upheld.histories.event import Kind
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 from upheld.specs.model import Call
-from upheld.specs.objects import Register
+from upheld.specs.objects import Queue, Register
 from upheld.testing.execution import Execution, Use
 
 
@@ -94,3 +94,56 @@ def test_queues_of_two(model, text, verdict) -> None:
 def test_a_condition_that_there_is_not() -> None:
     with pytest.raises(UsageError, match="did you mean strict"):
         check_linearizability(history("0 write 1"), condition="strikt")
+
+
+@pytest.mark.parametrize(("crash", "strict"), [("crash", "refuted"), ('crash "n1"', "upheld"), ("pause", "upheld")])
+def test_a_crash_of_everything_cuts_off_what_is_open_and_gets_no_answer(crash, strict) -> None:
+    reads = "1 invoke read\n1 ok read null\n1 invoke read\n1 ok read 1"
+    for end in ("", "\n0 info write"):
+        told = parse(f"0 invoke write 1\nnemesis info {crash}\n{reads}{end}")
+        assert word(check_linearizability(told, condition="strict")) == strict
+
+
+class Exchanger:
+    actions = frozenset({"exchange"})
+
+    def initial(self):
+        return None
+
+    def step(self, state, call):
+        yield state, None
+
+    def together(self, state, calls):
+        if len(calls) == 2:
+            yield state, (calls[1].argument, calls[0].argument)
+
+
+def test_two_exchange_their_values_only_while_both_are_open() -> None:
+    met = parse("0 invoke exchange 1\n1 invoke exchange 2\n0 ok exchange 2\n1 ok exchange 1")
+    assert word(check_linearizability(met, Exchanger())) == "refuted"
+    assert check_linearizability(met, Exchanger(), condition="set").witness == ((met.operations,),)
+    assert word(check_linearizability(met, Exchanger(), condition="set", steps_max=2)) == "undecided"
+    apart = history("0 exchange 1 -> 2; 1 exchange 2 -> 1")
+    assert word(check_linearizability(apart, Exchanger(), condition="set")) == "refuted"
+
+
+def has_classes(left, held=()) -> bool:
+    """By brute force: an enqueue comes next, or any dequeues that answer the same."""
+    ready = [each for each in left if not any(other.precedes(each) for other in left)]
+    takes = [each for each in ready if each.action == "dequeue" and each.result == (*held, None)[0]]
+    ways = [((each,), (*held, each.argument)) for each in ready if each.action == "enqueue"]
+    ways += [(some, held[1:]) for size in range(len(takes)) for some in combinations(takes, size + 1)]
+    return not left or any(has_classes([each for each in left if each not in some], after) for some, after in ways)
+
+
+def test_set_linearizability_lets_takes_at_the_same_time_get_one_element() -> None:
+    met = set()
+    for dice in map(Random, range(60)):
+        calls = [Call("enqueue", None, at) if at in {0, 3} else Call("dequeue") for at in range(6)]
+        events = Execution(Queue(), [Use(call, *dice.choices(range(3), k=3)) for call in calls], 3).history()
+        is_changed = [(each.kind, each.action) == (Kind.OK, "dequeue") and dice.random() < 0.3 for each in events]
+        told = History.of_events(replace(each, value=0) if is_changed[each.index] else each for each in events)
+        words = tuple(word(check_linearizability(told, "queue", condition=each)) for each in ("set", None))
+        assert (words[0] == "upheld") == has_classes(told.operations)
+        met.add(words)
+    assert met == {("upheld", "upheld"), ("upheld", "refuted"), ("refuted", "refuted")}

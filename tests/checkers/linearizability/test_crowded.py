@@ -48,7 +48,7 @@ def test_a_sum_that_no_additions_make_refutes_a_counter_without_a_search(made) -
 
 @pytest.mark.parametrize("engine", ["native", "pure"])
 def test_where_the_memory_runs_out_it_says_how_far_the_history_is_verified(made, engine) -> None:
-    verdict = check_linearizability(made("deque"), memory_max=1 << 20, engine=engine)
+    verdict = check_linearizability(made("bank"), memory_max=1 << 20, engine=engine)
     assert verdict.reason.startswith("the memory ran out")
     assert verdict.evidence["verified_before"] > 0
 

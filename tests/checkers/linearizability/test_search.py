@@ -229,17 +229,15 @@ HARD = """
 import sys
 from upheld.checkers.linearizability import Linearizable
 from upheld.histories.notation import parse
-from upheld.specs.objects import KeyValue
+from upheld.specs.objects import Counter
 
-class Mine(KeyValue):
+class Mine(Counter):
     pass
 
-appends = "".join(f"{name} invoke append x: {letter}\\n" for name, letter in enumerate("abcdefghijklmnop"))
-cas = "98 invoke cas x: [1,2]\\n"  # beside appends nothing but a search decides it
-again = "97 invoke append x: a\\n"  # and nobody can tell who appended what is read
-history = parse(appends + cas + again + "99 invoke get x:\\n99 ok get aaa")
+even = "".join(f"{name} invoke add {2 * name}\\n" for name in range(1, 41))
+history = parse(even + "99 invoke read\\n99 ok read 801")
 print("ready", flush=True)
-model = KeyValue() if sys.argv[1] == "shipped" else Mine()
+model = Counter() if sys.argv[1] == "shipped" else Mine()
 Linearizable(model, engine="native", steps_max=10**12).check(history)
 """
 

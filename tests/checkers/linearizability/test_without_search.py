@@ -10,7 +10,7 @@ import pytest
 from upheld import read_history
 from upheld.checkers.linearizability import Linearizable, fault_in
 from upheld.checkers.linearizability.direct import ALGORITHMS, register
-from upheld.checkers.linearizability.direct.operations import Core, Order
+from upheld.checkers.linearizability.direct.operations import Core, Linearization
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.history import History
 from upheld.histories.notation import parse
@@ -103,7 +103,7 @@ def test_whoever_derives_a_model_is_free_to_change_what_it_does() -> None:
     assert isinstance(Linearizable(Forgetful()).check(history), Upheld)
 
 
-@pytest.mark.parametrize("wrong", [Core, Order])
+@pytest.mark.parametrize("wrong", [Core, Linearization])
 def test_an_algorithm_that_is_wrong_gives_no_verdict(wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(register, "decide", lambda operations: wrong([*range(len(operations))][::-1]))
     with pytest.raises(Contradiction):

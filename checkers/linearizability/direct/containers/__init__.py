@@ -6,7 +6,7 @@
 from .both_orders import in_both
 from .clash import Clash
 from .contents import ADD, LOOK, TAKE, Contents, Element
-from .deciding import Kind, decide, of_one
+from .deciding import Discipline, decide, of_one
 from .free import Free
 from .moments import Window
 from .nested import Nested
@@ -20,9 +20,9 @@ __all__ = [
     "TAKE",
     "Clash",
     "Contents",
+    "Discipline",
     "Element",
     "Free",
-    "Kind",
     "Nested",
     "Pile",
     "Soonest",

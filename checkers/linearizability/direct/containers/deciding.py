@@ -9,14 +9,14 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ..operations import Core, Operations, Order
+from ..operations import Core, Linearization, Operations
 from .clash import Clash
 from .contents import LOOK, Contents, ElementClash, Repeated
 from .least import least
 from .moments import Window
 
 
-class Kind(NamedTuple):
+class Discipline(NamedTuple):
     """A kind of container.
 
     Attributes:
@@ -35,7 +35,7 @@ def of_one(contents: Contents, dues: Sequence[tuple[int, int]]) -> Iterable[int]
     return [contents.moments.ends[due] for due, _ in dues]
 
 
-def decide(kind: Kind, operations: Operations) -> Order | Core | None:
+def decide(kind: Discipline, operations: Operations) -> Linearization | Core | None:
     """What is to be said of the operations on such a container."""
     try:
         contents = Contents(operations)
@@ -46,10 +46,10 @@ def decide(kind: Kind, operations: Operations) -> Order | Core | None:
         return None
     except Clash as clash:
         return _refusal(kind, operations, contents, clash)
-    return None if order is None else Order(order)
+    return None if order is None else Linearization(order)
 
 
-def _order(kind: Kind, contents: Contents) -> list[int] | None:
+def _order(kind: Discipline, contents: Contents) -> list[int] | None:
     """An order, or none where nobody can say what was taken by those whose answer got lost."""
     if not contents.unheard:
         return kind.order(contents)
@@ -61,7 +61,7 @@ def _order(kind: Kind, contents: Contents) -> list[int] | None:
     return None
 
 
-def _taken_in_time(kind: Kind, contents: Contents) -> None:
+def _taken_in_time(kind: Discipline, contents: Contents) -> None:
     """Let those whose answer nobody heard take what had to go, the earliest of them what had to go first."""
     moments, due = contents.moments, kind.due(contents)
     stayed = (each for each, element in enumerate(contents.elements) if element.taker is None)
@@ -82,7 +82,7 @@ def _taken_at_will(contents: Contents) -> None:
             contents.take(element, None, window)
 
 
-def _refusal(kind: Kind, operations: Operations, contents: Contents, clash: Clash) -> Core:
+def _refusal(kind: Discipline, operations: Operations, contents: Contents, clash: Clash) -> Core:
     """As little of what contradicts itself as does so."""
 
     def is_refused(core: Iterable[int]) -> bool:

@@ -1,0 +1,52 @@
+"""Hands a history to the native core: a long one in threads, so that keys are decided side by side and Ctrl-C is heard."""
+
+from __future__ import annotations
+
+import os
+from functools import partial
+from typing import Any, Final
+
+import numpy as np
+
+from .... import native
+from ....specs.consistency.lattice import Contradiction
+from .pure import Answer
+from .telling import ToldColumns
+
+LONG: Final = 50_000
+"""So many operations are worth a thread."""
+
+
+def decide(columns: ToldColumns, kind: str) -> list[Answer]:
+    """The answer for each object.
+
+    Raises:
+        Contradiction: the algorithm found an order that an object does not follow.
+    """
+    count = min(len(columns.deed) // LONG, len(columns.keys), os.cpu_count() or 1)
+    if not count:
+        return _share(columns, kind, 1, 0)
+    from multiprocessing.pool import ThreadPool  # noqa: PLC0415  # slow to import; nobody waits for its threads at the end
+
+    with ThreadPool(count) as pool:
+        shares = pool.map(partial(_share, columns, kind, count), range(count))
+    return [shares[number % count][number // count] for number in range(len(columns.keys))]
+
+
+def _share(columns: ToldColumns, kind: str, count: int, which: int) -> list[Answer]:
+    """The answers for one of every so many objects."""
+    assert native.core is not None
+    rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == which)
+    answers: list[Any] = native.core.decide_directly(
+        kind,
+        (columns.object[rows] // count, len(columns.keys[which::count])),
+        columns.deed[rows],
+        (columns.first[rows], columns.second[rows], columns.answer[rows]),
+        (columns.began[rows], columns.ended[rows], columns.failed[rows]),
+        (*columns.lists, columns.values, columns.size),
+    )
+    if None in answers:
+        raise Contradiction(f"an order of {kind} was found that they do not follow")
+    if count == 1:
+        return answers
+    return [(None if some is None else rows[some], None if last is None else int(rows[last])) for some, last in answers]
