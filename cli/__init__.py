@@ -125,11 +125,12 @@ def _run() -> int:
 
 
 def _invoke() -> int:
-    if os.environ.get("_UPHELD_COMPLETE") == "complete_bash":
-        from .completion import for_bash
+    if (asked := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
+        from .completion import answer
 
-        write(f"{for_bash(app)}\n")
-        return Status.UPHELD
+        words, succeeds = answer(app, asked.removeprefix("complete_"))
+        write(words)
+        return int(not succeeds)
     try:
         return int(app.main(prog_name="upheld", standalone_mode=False))
     except click.ClickException as error:

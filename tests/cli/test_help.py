@@ -109,3 +109,11 @@ def test_completion_is_installed_once(shell, first, upheld, tmp_path, monkeypatc
     word, script = shlex.split((tmp_path / first).read_text())
     assert word == "source"
     assert "_UPHELD_COMPLETE" in Path(script).read_text() in upheld("--show-completion").out
+
+
+@pytest.mark.parametrize(
+    ("shell", "told"), [("zsh", "compadd -- verify"), ("fish", "verify\n"), ("pwsh", "verify::: \n")]
+)
+def test_a_script_of_typer_that_somebody_has_installed_is_answered(shell, told, start) -> None:
+    asked = {"_TYPER_COMPLETE_ARGS": "upheld veri", "_UPHELD_COMPLETE": f"complete_{shell}"}
+    assert start(env={**os.environ, **asked}).communicate()[0].decode() == told
