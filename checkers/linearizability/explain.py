@@ -166,7 +166,9 @@ def _excerpt(history: History, example: Counterexample) -> History:
     wanted.update(
         operation.completion for operation in went_on
     )  # with clocks apart, that may come later than its next one
-    return history.filter(lambda event: event.index in wanted)
+    return history.at_rows(
+        np.flatnonzero(np.isin(history.columns.index, [each for each in wanted if each is not None]))
+    )
 
 
 def _remarks(example: Counterexample, *, here: int, elsewhere: int) -> list[str]:
