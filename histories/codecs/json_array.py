@@ -32,7 +32,7 @@ NAME = "json"
 _BEGINS: Final = re.compile(rb"\s*\[\s*\{\s*[\"}]")
 LIST: Final = re.compile(rb'"\s*:\s*(?=\[\s*\{)')
 """What stands before a list of objects that is a field of an object."""
-_BETWEEN: Final = re.compile(r"\s*,?\s*")
+_BETWEEN: Final = re.compile(r"[\s,]*")
 _NEXT: Final = b",\n"
 _JSON: Final = json.JSONDecoder()
 

@@ -25,7 +25,7 @@ from .row_reader import READING
 
 TORN: Final = "End the line if it is whole; --lenient leaves it out"
 """What to do where it may go on."""
-_LAST_WORD: Final = re.compile(r"[^\s,;()\[\]{}\"]+$")
+_LAST_WORD: Final = re.compile(r"(?<![^\s,;()\[\]{}\"])[^\s,;()\[\]{}\"]++$")
 _TIME: Final = "time="
 PASSING_ON: Final = READING | {"write", "put", "set", "store", "w", "cas", "delete", "enqueue", "dequeue"}
 """What clients do whose answers nobody computes."""

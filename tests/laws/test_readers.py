@@ -83,6 +83,14 @@ def test_what_is_rare_among_damaged_files_is_refused(name) -> None:
     assert readers.judged(FOUND[name], {}) == "refused"
 
 
+def test_a_long_word_in_a_last_line_without_an_end_and_a_comma_too_many_are_read_alike() -> None:
+    assert readers.judged(writes(LOG, b'"%b"' % (b"a" * 300_000)).rstrip(), {}) == "read"
+    assert (
+        readers.judged(b"[\n%b]" % writes(JSON, b"1", b"2").replace(b"\n", b",\n").replace(b"\n", b"\n,", 2), {})
+        == "read"
+    )
+
+
 def test_half_of_a_surrogate_pair_is_named_in_the_message() -> None:
     with pytest.raises(MalformedHistory, match="unknown type"):
         DEFAULT_OPTIONS.read_stream(
