@@ -13,7 +13,7 @@ from ...histories.pairing import operations
 from ..verdict import Anomaly
 from .cells import as_sums
 from .prepare import NEVER, Integers, Prepared, Shard
-from .shortcuts.attempts import SOME
+from .shortcuts.attempts import FEW, SOME
 from .story import shortened
 
 BY_BOUNDS: Final = "the bounds of a sum"
@@ -45,7 +45,7 @@ class OutOfBounds(NamedTuple):
 
 
 def out_of_bounds(case: Prepared) -> OutOfBounds | None:
-    """The first such read of an object with many operations; None where there is none, or the objects are no sums."""
+    """The first such read, where objects have many operations; None where there is none, or the objects are no sums."""
     told = as_sums(case.forms)
     if told is None:
         return None
@@ -63,7 +63,7 @@ def out_of_bounds(case: Prepared) -> OutOfBounds | None:
     found = (
         _first(shard, added[place, shard.form], read[place, shard.form], is_unsure[shard.form])
         for shard in case.shards
-        for place in range(count if len(shard) > SOME else 0)
+        for place in range(count if len(shard) > SOME or size > SOME + FEW * len(case.shards) else 0)
     )
     return min(chain.from_iterable(found), key=lambda each: each.ended, default=None)
 

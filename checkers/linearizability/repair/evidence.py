@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import filterfalse
 
 import numpy as np
 
@@ -53,12 +54,22 @@ class _Origins:
 
     def closed(self) -> list[int]:
         waiting = [look for each in sorted(self.kept) for look in self.looks(each)]
-        asked = set()
-        for look in waiting:
-            if look not in asked:
-                asked.add(look)
-                waiting += self.answered(*look)
-        return sorted(self.kept)
+        asked = set[tuple[int, ...]]()
+        while True:
+            written = {*self.cell[np.isin(self.writer, [*self.kept])].tolist()}
+            new = [look for look in waiting if look not in asked and (look[2] in written or not self.is_of_start(look))]
+            if not new:
+                return sorted(self.kept)
+            for look in new:
+                if look not in asked:
+                    asked.add(look)
+                    more = [*self.answered(*look)]
+                    waiting += more
+                    new += filterfalse(self.is_of_start, more)
+
+    def is_of_start(self, look: tuple[int, ...]) -> bool:
+        """Whether it needs no writer while nobody who is kept writes to its cell."""
+        return (look[1], look[3]) == (cells.FINDS, self.facts.start)
 
     def looks(self, each: int) -> list[tuple[int, ...]]:
         return [(each, *fact) for fact in self.facts.of(self.shard.form[each]) if fact[0] < cells.LEAVES]

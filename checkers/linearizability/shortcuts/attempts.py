@@ -158,7 +158,8 @@ class Attempts:
         self.found = replace(self.found, steps=min(self.found.steps + outcome.steps, self.steps_max))
         self.furthest = max(self.furthest, outcome.stuck or 0)
         if part := counter_example(shard, facts, outcome):
-            if self._refute(Stretch(self.shard.only(part), self._object.starts)).order is not None and facts.is_exact:
+            stretch = Stretch(self.shard.only(part), self._object.starts)
+            if self._refute(stretch, self.remaining // 2).order is not None and facts.is_exact:
                 raise Contradiction("no order could be repaired, and there is one of the operations that prove it")
         elif outcome.stuck is None and not self.found.decided:
             order = np.asarray(outcome.order, dtype=np.int64)
@@ -202,10 +203,10 @@ class Attempts:
                 if not self._refute(stretch).decided or self.found.stretch or self.remaining <= enough:
                     break
 
-    def _refute(self, stretch: Stretch) -> Found:
+    def _refute(self, stretch: Stretch, steps_min: int = 0) -> Found:
         """Search a part; if it has no order, it is the proof, unless it gets past what is known to be impossible."""
         steps = min(self.remaining // SHARES, max(self.remaining // SHARES**3, SHARES * _short(stretch.shard)))
-        outcome = self._search(stretch, steps)
+        outcome = self._search(stretch, max(steps, steps_min))
         stuck = self._note(stretch.shard, outcome)
         is_later = stretch.anchor is not None and self.found.decided and stuck != self.found.stuck
         if outcome.refuted and not is_later:
