@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
 
 from ...histories.event import MISSING, Missing, Process
 from ...histories.values import Value, identity
 from ..model import Call, Model, shard_of
+from ..objects.log import Log
+from ..objects.unique_ids import UniqueIds
 
 
 class Objects:
@@ -44,3 +47,22 @@ class Objects:
             return MISSING
         self.states[shard], result = possible[choice % len(possible)] if choice else possible[0]
         return result
+
+
+class _LogInPlace(Log):
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Value]]:
+        if call.action != "append":
+            yield from super().step(state, call)
+            return
+        entries = state or []
+        entries.append(call.argument)
+        yield entries, len(entries) - 1
+
+
+class _CountedIds(UniqueIds):
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Value]]:  # noqa: ARG002  # there is one call
+        yield range(len(state) + 1), len(state)
+
+
+GROWING: Final[Mapping[str, Model[Any]]] = {Log.name: _LogInPlace(), UniqueIds.name: _CountedIds()}
+"""In place of models whose states only grow: they answer the same, and copy nothing, for whoever never goes back."""

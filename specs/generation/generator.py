@@ -15,7 +15,7 @@ from ...histories.history import Header
 from ...histories.values import Map, Value, to_json
 from ..model import Call
 from ..objects.registry import model_named
-from .execution import Objects
+from .execution import GROWING, Objects
 from .order import Order
 from .planting import SCENES
 from .workloads import WORKLOADS
@@ -44,7 +44,7 @@ class PlayedStage:
     def __init__(self, order: Order, source: np.random.RandomState) -> None:
         self._order, self._random = order, source
         self._workload = WORKLOADS[order.model]
-        self._objects = Objects(model_named(order.model, initial=order.initial))
+        self._objects = Objects(GROWING.get(order.model) or model_named(order.model, initial=order.initial))
         self._things: list[Value] = list(range(order.things)) if order.things > 1 else [None]
         self._names = list(range(order.processes))
         self._open: list[tuple[Call, Any, int] | None] = [None] * order.processes
