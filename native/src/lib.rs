@@ -11,6 +11,8 @@ pub mod edn;
 pub mod events;
 pub mod gallop;
 pub mod heads;
+#[cfg(target_os = "linux")]
+mod huge_pages;
 pub mod linearizability;
 pub mod parted;
 pub mod parts;
@@ -18,6 +20,10 @@ pub mod precedence;
 pub mod repair;
 pub mod views;
 pub mod writers;
+
+#[cfg(target_os = "linux")]
+#[global_allocator]
+static MEMORY: huge_pages::HugePages = huge_pages::HugePages;
 
 #[pymodule]
 mod _core {
