@@ -60,8 +60,9 @@ class NativeTable:
         """The values of these codes."""
         is_given = np.zeros(len(self.texts), dtype=np.bool_)
         is_given[[*self.given]] = True
-        values: list[Any] = PLAIN_VALUES.decode(self.texts.array(np.where(is_given[codes], ABSENT, codes)))
-        if self._names:
+        text = self.texts.array(np.where(is_given[codes], ABSENT, codes))
+        values: list[Any] = PLAIN_VALUES.decode(text)
+        if b"{" in text:
             values = [Map(each) if type(each) is dict else each for each in values]
         places = np.flatnonzero(is_given[codes])
         for place, code in zip(places.tolist(), codes[places].tolist(), strict=True):

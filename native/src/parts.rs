@@ -1,6 +1,13 @@
 //! Strings that were put together, taken apart again.
 
+use std::cell::OnceCell;
+
 use rustc_hash::FxHashMap;
+
+/// So many parts are recent ones at least; they stay in the processor's cache.
+const RECENT: usize = 1 << 11;
+
+type Part<'a> = (&'a [u8], i64);
 
 /// The codes of the parts of each text, one text after the other, and where each begins, with the end.
 ///
@@ -10,11 +17,15 @@ pub fn split<'a>(
     parts: impl Iterator<Item = (&'a str, i64)>,
     texts: impl Iterator<Item = (&'a str, i64)>,
 ) -> Option<(Vec<i64>, Vec<i64>)> {
-    let parts = Parts::of(parts.map(|(part, code)| (part.as_bytes(), code)).collect())?;
+    let all: Vec<Part> = parts.map(|(part, code)| (part.as_bytes(), code)).collect();
+    let (mut parts, mut coming) = (Parts::of(&all)?, all.iter().peekable());
     let (mut elements, mut starts) = (vec![], vec![0]);
     let mut before: (&[u8], usize) = (b"", 0); // a text, and where its parts begin
     for (text, code) in texts {
         let (text, start) = (text.as_bytes(), elements.len());
+        while let Some(&part) = coming.next_if(|part| part.1 <= code) {
+            parts.remember(part);
+        }
         let mut at = 0;
         if text.starts_with(before.0) {
             at = before.0.len();
@@ -36,38 +47,49 @@ pub fn split<'a>(
     Some((elements, starts))
 }
 
-/// By their sizes, the shortest first.
-struct Parts<'a>(Vec<OfSize<'a>>);
-
-struct OfSize<'a> {
-    size: usize,
-    /// The bytes that these parts end with. Mostly that is a separator, and then no other size is looked up than the right one.
-    ends: [bool; 256],
-    codes: FxHashMap<&'a [u8], i64>,
+struct Parts<'a> {
+    all: &'a [Part<'a>],
+    /// Each size, the shortest first, with the bytes that such parts end with. Mostly that is a separator, and then no other size is
+    /// looked up than the right one.
+    sizes: Vec<(usize, [bool; 256])>,
+    /// The latest, and those before them. Codes are given as values come up, and what is new in a text was mostly added just before.
+    recent: [FxHashMap<&'a [u8], i64>; 2],
+    /// Of all; made when one is looked for that is not recent.
+    codes: OnceCell<FxHashMap<&'a [u8], i64>>,
 }
 
 impl<'a> Parts<'a> {
     /// None where one is empty or begins with another one.
-    fn of(mut all: Vec<(&'a [u8], i64)>) -> Option<Self> {
-        all.sort_by_key(|(part, _)| part.len());
-        let mut this = Self(vec![]);
-        for same in all.chunk_by(|one, other| one.0.len() == other.0.len()) {
-            let mut ends = [false; 256];
-            for (part, _) in same {
-                ends[usize::from(*part.last()?)] = true;
-                if this.first_of(part).is_some() {
-                    return None;
-                }
-            }
-            this.0.push(OfSize { size: same[0].0.len(), ends, codes: same.iter().copied().collect() });
+    fn of(all: &'a [Part<'a>]) -> Option<Self> {
+        let mut sizes: Vec<(usize, [bool; 256])> = vec![];
+        for (part, _) in all {
+            let at = sizes.binary_search_by_key(&part.len(), |each| each.0).unwrap_or_else(|at| {
+                sizes.insert(at, (part.len(), [false; 256]));
+                at
+            });
+            sizes[at].1[usize::from(*part.last()?)] = true;
         }
-        Some(this)
+        let this = Self { all, sizes, recent: Default::default(), codes: OnceCell::new() };
+        all.iter().all(|(part, _)| this.first_of(&part[..part.len() - 1]).is_none()).then_some(this)
+    }
+
+    fn remember(&mut self, (part, code): Part<'a>) {
+        if self.recent[0].len() == RECENT {
+            self.recent.swap(0, 1);
+            self.recent[0].clear();
+        }
+        self.recent[0].insert(part, code);
     }
 
     /// The size and the code of the part that a text begins with.
     fn first_of(&self, text: &[u8]) -> Option<(usize, i64)> {
-        let sizes = self.0.iter().take_while(|parts| parts.size <= text.len());
-        let mut sizes = sizes.filter(|parts| parts.ends[usize::from(text[parts.size - 1])]);
-        sizes.find_map(|parts| Some((parts.size, *parts.codes.get(&text[..parts.size])?)))
+        let sizes = self.sizes.iter().take_while(|(size, _)| *size <= text.len());
+        let mut sizes = sizes.filter(|(size, ends)| ends[usize::from(text[size - 1])]);
+        sizes.find_map(|&(size, _)| Some((size, self.code(&text[..size])?)))
+    }
+
+    fn code(&self, part: &[u8]) -> Option<i64> {
+        let recent = self.recent.iter().find_map(|codes| codes.get(part));
+        recent.or_else(|| self.codes.get_or_init(|| self.all.iter().copied().collect()).get(part)).copied()
     }
 }

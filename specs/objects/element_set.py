@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import ClassVar, Final, TypeAlias
 
 import msgspec
+import numpy as np
 
 from ...histories.columns import ABSENT
 from ...histories.event import MISSING, Missing
@@ -47,9 +48,11 @@ class ElementSet:
         found = ElementSet(self._initial, tells=self._tells)
         found._apart = not history.columns.does({"read"}).any()
         columns = history.columns
-        added = {*columns.value[columns.does({"add"})].tolist()}
+        added = np.flatnonzero(np.bincount(columns.value[columns.does({"add"})] - ABSENT)) + ABSENT
         if found._apart or len(added) <= TOUCHED_MAX:
-            named = (None if code == ABSENT else columns.values[code] for code in added if not found._apart)
+            named = (
+                () if found._apart else (None if code == ABSENT else columns.values[code] for code in added.tolist())
+            )
             found._coming = sorted({*map(to_json, named), *self.initial()})
         return found
 

@@ -30,6 +30,8 @@ class Lists(NamedTuple):
 
 def joined(many: Sequence[Lists]) -> Lists:
     """All of these lists."""
+    if len(many) == 1:
+        return many[0]
     sizes = [np.diff(each.starts) for each in many]
     starts = np.cumsum(np.concatenate([np.zeros(1, dtype=np.int64), *sizes]))
     return Lists(np.concatenate([np.zeros(0, dtype=np.int64), *(each.elements for each in many)]), starts)

@@ -133,7 +133,7 @@ class ValueCodes:
             added = self._added()
             found = native.core.element_places(tuple(self._values), added, codes)
             if found is not None:
-                return Lists(added[found[0]] + 1, found[1])
+                return Lists((added + 1)[found[0]], found[1])
         lists = [
             each if isinstance(each, tuple) else () if each is self._start else unfit() for each in self._of(codes)
         ]

@@ -56,3 +56,7 @@ def test_both_engines_take_random_texts_apart_alike() -> None:
             {"".join(dice.choices([*parts, "ab"], k=dice.randint(0, 6))) for _ in range(6)}, key=lambda _: dice.random()
         )
         split(parts, [text for text in texts if text not in parts])
+
+
+def test_a_part_is_found_however_long_before_it_was_added() -> None:
+    assert split([f"{number};" for number in range(10_000)], ["0;9999;7000;"]) == [["0;", "9999;", "7000;"]]
