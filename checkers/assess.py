@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
+from math import inf
 from typing import Any, Final
 
 from ..histories.errors import MalformedHistory, UsageError
@@ -192,7 +193,7 @@ class _Assessor:
         if (implied := _implied(self.about.model)) is not None and self._starts_as_told():
             with suppress(MalformedHistory):  # the search will tell what is wrong with such an answer
                 passed = excused(implied.check(self.history), self.question.outside)
-                if isinstance(passed, Refuted):
+                if isinstance(passed, Refuted) and _size(passed) <= _size(verdict):
                     self.models.found[LINEARIZABLE] = self._with_notes(passed)
         cheap = weaker(LINEARIZABLE)
         self.models.ask(name for name in self.models.applicable() if name in cheap)
@@ -260,7 +261,7 @@ class _Assessor:
         is_searched = isinstance(verdict, Refuted) and verdict.checker == "linearizability"
         core = verdict.anomaly.history if isinstance(verdict, Refuted) and is_searched else None
         parts = [self.history] if core is None else [core, self.history]
-        steps = min(glance(self.history), self.question.steps_max or glance(self.history))
+        steps = glance(self.history, self.question.steps_max)
         try:
             return all(
                 word(self._search(starting(part, initial), steps_max=steps, explains=False)) == _opposite(verdict)
@@ -289,6 +290,11 @@ def _noted(about: Recognised) -> History:
     told = about.history
     notes = tuple(dict.fromkeys((*told.notes, *about.notes)))
     return History(told.columns, header=told.header, notes=notes, path=told.path, lines=told.lines)
+
+
+def _size(verdict: Verdict) -> float:
+    """How many operations its story has; there is no end to one that is not there."""
+    return len(verdict.anomaly.operations) if isinstance(verdict, Refuted) else inf
 
 
 def _opposite(verdict: Verdict) -> str:

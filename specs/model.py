@@ -151,12 +151,14 @@ class Model(Protocol[S]):
     - `acts_as: ActsAs | None`: the kind of object that it is, where it is one that is decided without a search; it is asked of
       the very class of the model, since one that is derived from it may do anything;
     - `leaves(call, result) -> Iterable[S]`: the one state that follows on this answer whatever was before, or none; a search for what is
-      wrong can start there;
+      wrong can start there. Where no answer does that, `meets(call, result) -> Iterable[S]`: all states in which it is given, or
+      none where they are too many;
     - `touches(call, result) -> Iterable[Touch]`, with `cells_start`, what cells hold at first: the cells that are read or written.
       Or `as_row: AsRow | None`. With one of these an order is repaired, which copes with many more clients than a search.
-      They may allow more than `step` does, and never less. These and `leaves` are not inherited, either;
+      They may allow more than `step` does, and never less. These, `leaves` and `meets` are not inherited, either;
     - of shipped models alone: `tells_all = False` where they do allow more; `cells_room`, where only the cells are kept that were
-      used last; and `shifts(call, result) -> Iterable[Shift]`, by which sums are searched in the native core;
+      used last; and `shifts(call, result) -> Iterable[Shift]`, by which sums are searched in the native core, with `sums`:
+      what each is called, and was at first;
     - `together(state, calls) -> Iterable[tuple[S, Sequence[Value]]]`: what two or more calls do and answer that take effect as
       one; set-linearizability alone asks for it;
     - `by_process = True`: `call.process` is needed (a mutex knows its holder);

@@ -1,20 +1,19 @@
-"""Sums that were read out of their bounds: what ended before a read counts, and what overlaps it may."""
+"""Sums that were read out of their bounds: since an earlier read, what came between the two counts, and what overlaps one may."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import chain
 from typing import Any, Final, NamedTuple
 
 import numpy as np
 
 from ...histories.history import History
 from ...histories.pairing import operations
+from ...specs.model import NO_SUCH_SUM
 from ..verdict import Anomaly
-from .cells import as_sums
+from .lines import lines_of
 from .prepare import NEVER, Integers, Prepared, Shard
 from .shortcuts.attempts import FEW, SOME
-from .story import shortened
 
 BY_BOUNDS: Final = "the bounds of a sum"
 
@@ -23,60 +22,149 @@ EXACT: Final = 2**53
 
 
 class OutOfBounds(NamedTuple):
-    """Where a read ended and its invocation, by how much it is too high at least, and the updates of its sum so far."""
+    """A read of a sum that cannot be; operations are known by their invocations, and sums counted from what they were at first.
+
+    Attributes:
+        ended: where it ended.
+        place: which sum.
+        read, shown: the read, and what it showed.
+        is_exact: whether it did show that; else it is an update, whose answer tells that the sum was so high, or so low.
+        earlier, known: a read that had ended when it began, None for the start; and what that showed.
+        sign: 1 where it is too high, -1 where it is too low.
+        helping: by how much the updates can have moved the sum that way that may have come between the two.
+        hindering: by how much some moved it the other way that certainly did.
+        updates: both.
+    """
 
     ended: int
+    place: int
     read: int
-    excess: int
+    shown: int
+    is_exact: bool
+    earlier: int | None
+    known: int
+    sign: int
+    helping: int
+    hindering: int
     updates: Integers
 
-    def anomaly(self, history: History) -> Anomaly:
+    def anomaly(self, history: History, model: Any) -> Anomaly:
         """Its story."""
-        pairing = history.pairing
-        is_told = np.isin(history.columns.index[pairing.invocation], [*self.updates, self.read])
-        told = operations(history.columns, pairing.take(is_told))
-        (read,) = (each for each in told if each.invocation == self.read)
+        wanted = [*self.updates, self.read, *([] if self.earlier is None else [self.earlier])]
+        pairing = history.pairing.take(np.isin(history.columns.index[history.pairing.invocation], wanted))
+        told = {each.invocation: each for each in operations(history.columns, pairing)}
+        (name, first), read = model.sums[self.place], told[self.read]
+        since = "at first" if self.earlier is None else f"for process {told[self.earlier].process}"
+        limit, opposite = ("most", "least")[:: self.sign]
+        bound = first + self.known + self.sign * (self.helping - self.hindering)
+        found = "it found" if self.is_exact else f"by what its {read.action} answered, it found at {opposite}"
         opening = (
-            f"The {read.action} of process {read.process} has a sum that is at least {abs(self.excess)} too {'high' if self.excess > 0 else 'low'}, "
-            "whichever of the updates that were open took effect."
+            f"{name[0].upper()}{name[1:]} was {first + self.known} {since}, so after that process {read.process} "
+            f"must find at {limit} {bound}; {found} {first + self.shown}."
         )
-        lines = [f"  {each}" for each in (*(each for each in told if each is not read), read)]
-        return Anomaly("not-linearizable", (opening, *shortened(lines)), told, history.only(told))
+        helps, hinders = ("added", "taken away")[:: self.sign]
+        certainly = (
+            f"{self.hindering} {'was' if self.hindering == 1 else 'were'} certainly {hinders}, and "
+            if self.hindering
+            else ""
+        )
+        perhaps = f"at most {self.helping}" if self.helping else "nothing"
+        story = (opening, *lines_of([*told.values()], model), f"In between, {certainly}{perhaps} can have been {helps}")
+        return Anomaly("not-linearizable", story, tuple(told.values()), history.only(told.values()))
 
 
 def out_of_bounds(case: Prepared) -> OutOfBounds | None:
     """The first such read, where objects have many operations; None where there is none, or the objects are no sums."""
-    told = as_sums(case.forms)
-    if told is None:
+    size = sum(map(len, case.shards))
+    long = [shard for shard in case.shards if len(shard) > SOME or size > SOME + FEW * len(case.shards)]
+    if not long or (told := case.forms.as_sums()) is None:
         return None
-    (forms, count), size = told, sum(map(len, case.shards))
-    added, read = np.zeros((count, len(forms))), np.full((count, len(forms)), np.nan)
-    for code, (shifts, _, _) in enumerate(forms):
-        for place, amount, least, most in shifts:
-            if abs(amount) * size + abs(least or 0) >= EXACT:
+    forms, count = told
+    added, lows, highs = np.zeros((count, len(forms))), *np.full((2, count, len(forms)), np.nan)
+    for code, (shifts, is_pending, _) in enumerate(forms):
+        for place, amount, least, most in shifts if NO_SUCH_SUM not in shifts else ():
+            if 4 * (abs(amount) * size + abs(least or 0) + abs(most or 0)) >= EXACT:
                 return None
             if amount:
                 added[place, code] = amount
-            elif least is not None and least == most:
-                read[place, code] = least
+            if least is not None and not is_pending:
+                lows[place, code] = least
+            if most is not None and not is_pending:
+                highs[place, code] = most
     is_unsure = np.array([is_pending for _, is_pending, _ in forms], dtype=np.bool_)
-    found = (
-        _first(shard, added[place, shard.form], read[place, shard.form], is_unsure[shard.form])
-        for shard in case.shards
-        for place in range(count if len(shard) > SOME or size > SOME + FEW * len(case.shards) else 0)
-    )
-    return min(chain.from_iterable(found), key=lambda each: each.ended, default=None)
+    found = (wrong for shard in long for wrong in _Sums(shard, is_unsure[shard.form]).wrong(added, lows, highs))
+    return min(found, key=lambda each: (each.ended, len(each.updates)), default=None)
 
 
-def _first(shard: Shard, added: Any, read: Any, is_unsure: Any) -> Iterator[OutOfBounds]:
-    """Of one sum: the first read that is too high, and the first that is too low."""
-    certain = np.where(is_unsure, NEVER, shard.ended)
-    by_end = np.argsort(certain, kind="stable")
-    over, begun = np.searchsorted(certain[by_end], shard.began), np.searchsorted(shard.began, shard.ended)
-    for sign in (1, -1):
-        gains, losses = np.maximum(sign * added, 0), np.minimum(sign * added, 0)[by_end]
-        excess = sign * read - np.append(0, gains).cumsum()[begun] - np.append(0, losses).cumsum()[over]
-        if len(wrong := np.flatnonzero(excess > 0)):
-            each = wrong[np.argmin(shard.ended[wrong])]
-            updates = shard.invocation[np.flatnonzero(added[: begun[each]])]
-            yield OutOfBounds(int(shard.ended[each]), int(shard.invocation[each]), sign * int(excess[each]), updates)
+class _Sums:
+    """The operations of one object in time. One that may have had no effect is never over.
+
+    Attributes:
+        over, begun: for the beginning and the end of each: how many were over by then, and how many had begun.
+    """
+
+    def __init__(self, shard: Shard, is_unsure: Any) -> None:
+        self.shard, self.ended = shard, np.where(is_unsure, NEVER, shard.ended)
+        self.by_end = np.argsort(self.ended, kind="stable")
+        self.over = np.searchsorted(self.ended[self.by_end], shard.began)
+        self.begun = np.searchsorted(shard.began, shard.ended)
+
+    def wrong(self, added: Any, lows: Any, highs: Any) -> Iterator[OutOfBounds]:
+        """Of each sum: the first read that is too high, and the first that is too low. O(operations) for each."""
+        for place in range(len(added)):
+            changes, low, high = (each[place, self.shard.form] for each in (added, lows, highs))
+            exact = np.where(low == high, low, np.nan)
+            for sign, shown in ((1, low), (-1, high)):
+                told = sign * changes, sign * shown, sign * exact
+                if (pair := self._too_high(*told)) is not None:
+                    yield self._told(place, sign, *told, *pair)
+
+    def _too_high(self, changes: Any, shown: Any, exact: Any) -> tuple[int, int | None] | None:
+        """The first such read, and the last one before it that tells so; None for the start.
+
+        Between two reads, the gains may have come that had begun by the end of the second and were not over before the first.
+        At least so much was lost as is over before the second, less what had begun by the end of the first.
+        """
+        gains, losses = np.maximum(changes, 0), np.where(self.ended == NEVER, 0, np.maximum(-changes, 0))
+        high = shown - _running(gains)[self.begun]
+        lost = _running(losses[self.by_end])[self.over]
+        base = exact - _running(gains[self.by_end])[self.over]
+        bases = base, base + _running(losses)[self.begun]
+        least = [np.fmin.accumulate(np.append(0, each[self.by_end]))[self.over] for each in bases]
+        wrong = np.flatnonzero((high > least[0]) | (high + lost > least[1]))
+        if not len(wrong):
+            return None
+        each = int(wrong[np.argmin(self.ended[wrong])])
+        before = self.by_end[: self.over[each]]
+        telling = before[(high[each] > bases[0][before]) | (high[each] + lost[each] > bases[1][before])]
+        return each, int(telling[-1]) if len(telling) else None
+
+    def _told(
+        self, place: int, sign: int, changes: Any, shown: Any, exact: Any, each: int, earlier: int | None
+    ) -> OutOfBounds:
+        """With all gains that may have come between the two, and as few losses as it takes."""
+        shard, known = self.shard, 0 if earlier is None else exact[earlier]
+        began, ended = (-1, -1) if earlier is None else (shard.began[earlier], shard.ended[earlier])
+        gains = np.flatnonzero((changes > 0) & (shard.began < shard.ended[each]) & (self.ended > began))
+        losses = np.flatnonzero((changes < 0) & (shard.began > ended) & (self.ended < shard.began[each]))
+        losses, gained = losses[np.argsort(changes[losses], kind="stable")], changes[gains].sum()
+        lost = _running(-changes[losses])
+        enough = np.searchsorted(lost, known + gained - shown[each], side="right")
+        return OutOfBounds(
+            ended=int(shard.ended[each]),
+            place=place,
+            read=int(shard.invocation[each]),
+            shown=sign * int(shown[each]),
+            is_exact=bool(exact[each] == shown[each]),
+            earlier=None if earlier is None else int(shard.invocation[earlier]),
+            known=sign * int(known),
+            sign=sign,
+            helping=int(gained),
+            hindering=int(lost[enough]),
+            updates=shard.invocation[np.concatenate((gains, losses[:enough]))],
+        )
+
+
+def _running(amounts: Any) -> Any:
+    """The sum of the first none of them, of the first one, and so on."""
+    return np.append(0, amounts).cumsum()

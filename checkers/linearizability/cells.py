@@ -1,4 +1,4 @@
-"""The shipped models as the native core knows them: cells that hold numbered values, and sums."""
+"""The shipped models as the native core knows them: cells that hold numbered values."""
 
 from __future__ import annotations
 
@@ -7,12 +7,11 @@ from typing import Any, Final
 
 from ...histories.event import Missing
 from ...histories.values import Value, identity
-from ...specs.model import Shift, member
 from ...specs.objects.cas_register import CasRegister
 from ...specs.objects.cell import old_and_new
 from ...specs.objects.kv import KeyValue
 from ...specs.objects.register import Register
-from .prepare import BARRIER, Form, Forms, is_told_whole
+from .prepare import BARRIER, Form, Forms
 
 READ, WRITE, CAS, APPEND, IMPOSSIBLE = range(5)
 
@@ -25,20 +24,6 @@ DEEDS: Final[Mapping[type, Mapping[str, int]]] = {
     KeyValue: {"get": READ, "put": WRITE, "delete": WRITE, "cas": CAS, "append": APPEND},
 }
 """What each action of a shipped model does to a cell. A class derived from one may do anything, so it is not here."""
-
-
-SUMS_MAX: Final = 32
-"""The states of an object of more sums are kept where their bytes are counted."""
-
-
-def as_sums(forms: Forms) -> tuple[list[tuple[list[Shift], bool, bool]], int] | None:
-    """Of each form its shifts, whether it has any answer, and whether it is optional; and how many sums there are."""
-    shifts = member(forms.model, "shifts")
-    if shifts is None or not is_told_whole(forms.model, forms):
-        return None
-    told = [([*shifts(form.call, form.result)], isinstance(form.result, Missing), form.optional) for form in forms]
-    count = 1 + max((shift.place for mine, _, _ in told for shift in mine), default=0)
-    return (told, count) if count <= SUMS_MAX else None
 
 
 class Cells:

@@ -17,20 +17,25 @@ from ...specs.objects.registry import guess_model, model_named
 from ..reads_from.own_order import in_own_order
 from ..reads_from.traced import Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, word
-from .bounds import BY_BOUNDS, out_of_bounds
+from .bounds import out_of_bounds
+from .certificates import must_have_no_order
 from .direct import Settled, settled
+from .direct.settled import HANDFUL
 from .engine import Searcher, engine_for
-from .judgement import Judgement, by_rule
+from .judgement import Judgement, by_bounds, by_rule
+from .lines import LINES_MAX
 from .outside import Beyond, Wider
 from .prepare import Prepared, judged, prepare
 from .search import Found
-from .shortcuts import searched
+from .shortcuts import refuted_near, searched
+from .shortcuts.attempts import FEW
 from .witness import fault_in
 
 
-def glance(history: History) -> int:
-    """How many configurations a search looks at before cheaper ways are tried."""
-    return 100_000 + 2 * len(history.pairing)
+def glance(history: History, steps_max: int | None = None) -> int:
+    """How many configurations a search looks at before cheaper ways are tried; no more than it may."""
+    steps = 100_000 + 2 * len(history.pairing)
+    return min(steps, steps_max or steps)
 
 
 SOON: Final = 20_000
@@ -97,8 +102,15 @@ class Linearizable:
         return in_own_order(history, verdict, lambda timed: self._decided(timed, model, notes))
 
     def _decided(self, history: History, model: Model[Any], notes: tuple[str, ...]) -> Verdict:
-        """By what the answers tell, and a search where they do not."""
+        """The verdict, when its counter-example is refuted once more."""
         model = started(model, history)
+        verdict = self._by_first_way(history, model, notes)
+        if isinstance(verdict, Refuted) and verdict.anomaly.history is not None:
+            must_have_no_order(verdict.anomaly.history, model, verdict.method)
+        return verdict
+
+    def _by_first_way(self, history: History, model: Model[Any], notes: tuple[str, ...]) -> Verdict:
+        """By what the answers tell, and a search where they do not."""
         known = settled(history, model, self.engine)
         if known is not None and known.refuted is not None and self.outside == "nothing":
             return self._refuted(model, notes, known) if self.explains else REFUTED
@@ -117,13 +129,14 @@ class Linearizable:
             return self._searched(history, case, notes, self.steps_max, known)
         if not self.explains:
             return REFUTED
-        verdict = self._searched(history, case, notes, min(glance(history), self.steps_max or glance(history)), known)
-        if isinstance(verdict, Upheld):
-            raise Contradiction("a sum is out of its bounds, and the search found an order")
-        if isinstance(verdict, Refuted):
+        verdict = by_bounds(history, case, notes, wrong, known)
+        if len(verdict.anomaly.operations) <= HANDFUL:
             return verdict
-        about: dict[str, Any] = {"model": verdict.model, "operations": verdict.operations, "notes": notes}
-        return replace(REFUTED, anomaly=wrong.anomaly(history), method=BY_BOUNDS, **about)
+        other = self._searched(history, case, notes, glance(history, self.steps_max), known, wrong.read)
+        if isinstance(other, Upheld):
+            raise Contradiction("a sum is out of its bounds, and the search found an order")
+        is_shorter = isinstance(other, Refuted) and len(other.anomaly.operations) < len(verdict.anomaly.operations)
+        return other if is_shorter else verdict
 
     def _must_replay(self, model: Model[Any]) -> bool:
         """Whether nobody has replayed an order yet: the native core does, by its own objects, which are the shipped models."""
@@ -137,11 +150,16 @@ class Linearizable:
         """
         whole, core = known.refuted_object, known.core(with_writers=True)
         for part in (core,) if whole is None else (whole, core):
-            verdict = self._searched(part, prepare(part, model), notes, SOON + 2 * len(part), known)
+            suspect = known.suspect if part is whole and len(part.pairing) > FEW else None
+            case = prepare(part, model)
+            verdict = self._searched(part, case, notes, SOON + 2 * len(part), known, suspect)
             if isinstance(verdict, Upheld) or is_vacuous(verdict):
                 raise Contradiction(
                     f"by {known.method} it is not linearizable, and there is an order of what proves it"
                 )
+            is_short = isinstance(verdict, Refuted) and len(verdict.anomaly.operations) <= LINES_MAX
+            if part is whole and not is_short and (wrong := out_of_bounds(case)) is not None:
+                return by_bounds(part, case, notes, wrong, known)
             if isinstance(verdict, Refuted) and (part is whole or known.rule is None):
                 return verdict
         return by_rule(core, model, notes, known)
@@ -153,10 +171,15 @@ class Linearizable:
         notes: tuple[str, ...],
         steps_max: int | None,
         known: Settled | None = None,
+        suspect: int | None = None,
     ) -> Verdict:
-        """By a search of these events; `known` is what is known about others, or about these."""
+        """By a search of these events; `known` is what is known about others, or about these.
+
+        `suspect` is the invocation of an operation by whose end there is known to be no order; the search begins near it.
+        """
         engine = engine_for(case, self.engine, self.memory_max)
-        found, beyond = self._found(case, engine, steps_max)
+        near = None if suspect is None else refuted_near(case, engine, steps_max, suspect)
+        found, beyond = (near, Beyond()) if near else self._found(case, engine, steps_max)
         if not self.explains and any(each.refuted for each in found):
             return REFUTED
 
@@ -185,7 +208,7 @@ class Linearizable:
         if not nil_reads:
             return ()
         told = type(history)(history.columns, header=structs.replace(history.header, nil_read="absent"))
-        steps = min(glance(history), self.steps_max or glance(history))
+        steps = glance(history, self.steps_max)
         quick = Linearizable(
             steps_max=steps, memory_max=self.memory_max, engine=self.engine, outside=self.outside, explains=False
         )

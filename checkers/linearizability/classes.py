@@ -25,14 +25,17 @@ class Classes(NamedTuple):
     steps: int
 
 
-def classes_of(shard: Shard, forms: Forms, steps_max: int) -> Classes:
-    """Depth first, small classes before large ones. It has not decided anything where it took all the steps."""
+def classes_of(shard: Shard, forms: Forms, steps_max: int, *, largest: int | None = None) -> Classes:
+    """Depth first, small classes before large ones. It has not decided anything where it took all the steps.
+
+    Where the `largest` class has one operation, this is the plain search of Wing and Gong with a memory, and has no other rule.
+    """
     window, seen, deepest, steps = OpenOperations(shard), set[Any](), 0, 0
 
     def choices(level: int, done: frozenset[int], state: Any) -> Iterator[Reached | None]:
         begun = chain(window.at(level), *(some for _, some in window.pending_at(level)))
         waiting = [each for each in begun if each not in done]
-        for some in chain.from_iterable(combinations(waiting, size + 1) for size in range(len(waiting))):
+        for some in chain.from_iterable(combinations(waiting, size + 1) for size in range(largest or len(waiting))):
             yield None  # a step, whether or not they can take effect together
             yield from ((done.union(some), after, some) for after in _after(shard, forms, state, some))
 

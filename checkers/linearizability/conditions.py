@@ -22,8 +22,8 @@ from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_o
 from .check import Linearizable
 from .classes import classes_of
 from .engine import budget
+from .lines import lines_of
 from .prepare import call_of, prepare
-from .story import shortened
 
 
 class _CutOff(History):
@@ -141,7 +141,7 @@ def in_sets(checker: Linearizable, history: History) -> Verdict:
         else:
             before = tuple(each for each in told if not told[stuck].precedes(each))
             opening = f"Neither alone nor together with others that were open is this possible: {told[stuck]}"
-            story = (opening, *shortened([f"  {each}" for each in before]))
+            story = (opening, *lines_of(before, case.model))
             return Refuted(Anomaly("not-linearizable", story, before, history.only(before)), **about)
     return Upheld(**about, witness=tuple(witness), notes=history.remarks)
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from ... import native
 from ...histories.errors import UsageError
-from .cells import DEEDS, Cells, as_sums
+from .cells import DEEDS, Cells
 from .prepare import Forms, Integers, Prepared, Shard
 from .repair import FormFacts, Repaired, repair
 from .search import Found, Transition, search
@@ -107,7 +107,7 @@ class Native(Searcher):
             if self._cells is not None:
                 answers = self._core.search_cells(*asked, self._cells.forms(), self._cells.cell, self._cells.texts())
                 return [Found(*answer) for answer in answers]
-            if (sums := as_sums(self._forms)) is not None:
+            if (sums := self._forms.as_sums()) is not None:
                 with suppress(OverflowError):  # a number is too large for it
                     return [Found(*answer) for answer in self._core.search_sums(*asked, *sums)]
         return super().search_within(shards)

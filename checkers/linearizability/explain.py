@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 import numpy as np
 import numpy.typing as npt
 
 from ...histories.columns import ABSENT
-from ...histories.event import Kind, Operation
+from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
+from ...histories.pairing import operations as operations_of
 from ...histories.turns import READS
 from ...histories.values import identity
-from ...specs.model import shard_of
+from ...specs.model import Model, put_by, shard_of, shown_by
 from ..verdict import Anomaly
+from .direct.values import place_of
 from .engine import Searcher
 from .prefix import Part
-from .prepare import Prepared, call_of, form_of
+from .prepare import Prepared, answer_of, call_of, form_of
 from .reduce import Counterexample, Reducer
 from .search import Found
 from .story import story_of
@@ -140,7 +142,8 @@ def _told(
     anomaly = Anomaly(
         kind="not-linearizable",
         story=(
-            *story_of(history, case.model, example, engine.transitions, whole.unseen_until(example)),
+            *story_of(history, case.forms, example, engine, whole.unseen_until(example)),
+            *_refusals(whole.history, case.model, example),
             *_remarks(example, here=here, elsewhere=left_out - here),
         ),
         operations=operations,
@@ -169,6 +172,22 @@ def _excerpt(history: History, example: Counterexample) -> History:
     return history.at_rows(
         np.flatnonzero(np.isin(history.columns.index, [each for each in wanted if each is not None]))
     )
+
+
+def _refusals(history: History, model: Model[Any], example: Counterexample) -> Iterator[str]:
+    """Who was refused when it wanted to write what the last operation found, where nobody else wrote that."""
+    last = example.last.operation
+    call, answer = call_of(model, last), answer_of(history, model, last)
+    if isinstance(answer, Missing) or example.sources or not hasattr(model, "puts"):
+        return
+    shown, pairing = {*map(identity, shown_by(model, call, answer))}, history.pairing
+    is_refused = history.columns.value[pairing.completion] == place_of(False, history.columns.values)
+    for each in (
+        operations_of(history.columns, pairing.take(is_refused & (pairing.completion != ABSENT))) if shown else ()
+    ):
+        if each.key == last.key and shown.intersection(map(identity, put_by(model, call_of(model, each)))):
+            yield f"Whoever asked for that was refused: {each}"
+            return
 
 
 def _remarks(example: Counterexample, *, here: int, elsewhere: int) -> list[str]:

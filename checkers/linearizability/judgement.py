@@ -13,15 +13,16 @@ from ...histories.values import identity, to_json
 from ...specs.model import Model, model_name
 from ..reads_from.reading import assumed, why_nothing_is_proven
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
+from .bounds import BY_BOUNDS, OutOfBounds
 from .direct import Settled
 from .direct.settled import HANDFUL
 from .engine import Searcher, budget
 from .explain import Explanation, Whole, explanations
+from .lines import lines_of
 from .observed import observed, told_unread
 from .outside import Beyond
-from .prepare import Prepared
+from .prepare import Prepared, call_of
 from .search import Found
-from .story import shortened
 from .witness import Witness
 
 
@@ -131,18 +132,41 @@ class Judgement:
 
 def by_rule(part: History, model: Model[Any], notes: tuple[str, ...], known: Settled) -> Refuted:
     """The verdict where an algorithm refutes a part, and the search cannot say what should have been answered."""
-    operations = part.operations
     opening = f"These answers cannot all be right: {known.rule or 'no order of the operations explains them'}."
-    shown = operations if len(operations) <= HANDFUL else known.core(with_writers=False).operations
-    counts = known.counts
+    shown, remarks = part.operations, list[str]()
+    if len(shown) > HANDFUL and (so_far := known.so_far) is not None:
+        part, shown = so_far, so_far.operations
+        (last,) = (each for each in shown if each.invocation == known.suspect)
+        explain = getattr(model, "explain", None)
+        start = "" if explain is None else f"; at first, {explain(model.initial(), call_of(model, last))}"
+        remarks.append(f"That is all up to event {known.event}, at which {last} completes{start}")
+    elif len(shown) > HANDFUL:
+        shown = known.core(with_writers=False).operations
+    anomaly = Anomaly("not-linearizable", (opening, *lines_of(shown, model), *remarks), part.operations, part)
+    return _unsearched(anomaly, model, known.method, notes, known.counts, known.event)
+
+
+def by_bounds(
+    history: History, case: Prepared, notes: tuple[str, ...], wrong: OutOfBounds, known: Settled | None
+) -> Refuted:
+    """The verdict where a sum was read out of its bounds."""
+    anomaly, counts = wrong.anomaly(history, case.model), _counts(case) if known is None else known.counts
+    (event,) = (each.completion for each in anomaly.operations if each.invocation == wrong.read)
+    method = BY_BOUNDS if known is None or known.refuted is None else known.method
+    return _unsearched(anomaly, case.model, method, notes, counts, event)
+
+
+def _unsearched(
+    anomaly: Anomaly, model: Model[Any], method: str, notes: tuple[str, ...], counts: dict[str, int], event: int | None
+) -> Refuted:
     return Refuted(
-        Anomaly("not-linearizable", (opening, *shortened([f"  {each}" for each in shown])), operations, part),
+        anomaly,
         checker="linearizability",
         model=model_name(model),
-        method=known.method,
+        method=method,
         operations=counts.pop("operations"),
         notes=notes,
-        evidence={**counts, "steps": 0, "first_impossible_event": known.event},
+        evidence={**counts, "steps": 0, "first_impossible_event": event},
     )
 
 

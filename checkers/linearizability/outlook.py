@@ -17,10 +17,10 @@ from .transitions import Transitions
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """What the operation may answer, and the code of a state in which it does so."""
+    """What the operation may answer, and why: what the object holds, in its own words, or else the code of that state."""
 
     value: Value
-    state: int
+    why: str | int
 
 
 class Outlook(msgspec.Struct, frozen=True):
@@ -28,20 +28,19 @@ class Outlook(msgspec.Struct, frozen=True):
 
     Attributes:
         answers: the answers that it may give; none where it is impossible whatever it answers.
-        states: where there is none: the codes of the states that it meets.
+        reasons: where there is none: why not, for each state that it meets.
     """
 
     answers: tuple[Answer, ...] = ()
-    states: tuple[int, ...] = ()
+    reasons: tuple[str | int, ...] = ()
 
     @property
     def told(self) -> frozenset[Hashable]:
         """What two sets of operations must have in common to prove the same.
 
-        An answer that shows what is there is enough. Where it is only null, true or false, it must be for the same reason,
-        so the state counts, too.
+        An answer that shows what is there is enough. Where it is only null, true or false, it must be for the same reason.
         """
-        return frozenset([*map(_told, self.answers), *self.states])
+        return frozenset([*map(_told, self.answers), *self.reasons])
 
     def allows(self, value: Value | Missing) -> bool:
         """Whether the operation may answer so."""
@@ -49,7 +48,7 @@ class Outlook(msgspec.Struct, frozen=True):
 
 
 def _told(answer: Answer) -> Hashable:
-    return identity(answer.value), None if shows(answer.value) else answer.state
+    return identity(answer.value), None if shows(answer.value) else answer.why
 
 
 def shows(answer: Value) -> bool:
@@ -68,6 +67,7 @@ class Remembering:
     def __init__(self, transitions: Transitions, forms: Forms, call: Call) -> None:
         self._transitions, self._call, self._asked = transitions, call, forms.code(ASKED)
         self._enumerates = not hasattr(forms.model, "accepts") or getattr(forms.model, "steps_tell", False)
+        self._explain = getattr(forms.model, "explain", None)
         self._pairs: list[tuple[int, int]] = []
         self._codes: dict[tuple[int, int], int] = {}
         self._answers: list[Answer] = []
@@ -85,14 +85,18 @@ class Remembering:
         if answered:
             return ()
         found = self._transitions.answers(state, self._call) if self._enumerates else []
-        return tuple(dict.fromkeys(self._code(after, self._number(Answer(value, state))) for after, value in found))
+        why = self._why(state)
+        return tuple(dict.fromkeys(self._code(after, self._number(Answer(value, why))) for after, value in found))
 
     def outlook(self, ends: Sequence[int]) -> Outlook:
         """What these pairs have in common."""
         numbers = sorted({answered for _, answered in map(self._pairs.__getitem__, ends)} - {0})
         if numbers:
             return Outlook(answers=tuple(self._answers[number - 1] for number in numbers))
-        return Outlook(states=tuple(sorted({self._pairs[code][0] for code in ends})))
+        return Outlook(reasons=tuple(dict.fromkeys(map(self._why, sorted({self._pairs[code][0] for code in ends})))))
+
+    def _why(self, state: int) -> str | int:
+        return state if self._explain is None else str(self._explain(self._transitions.state(state), self._call))
 
     def _code(self, state: int, answered: int) -> int:
         pair = (state, answered)

@@ -17,11 +17,14 @@ from ...histories.event import MISSING, Kind, Missing, Operation, repeats
 from ...histories.history import History
 from ...histories.pairing import Pairing
 from ...histories.values import Value, identities
-from ...specs.model import Call, Model, acknowledgements, is_pure, is_shipped, model_name, shard_of
+from ...specs.model import Call, Model, Shift, acknowledgements, is_pure, is_shipped, member, model_name, shard_of
 from .direct.values import place_of
 
 NEVER: Final = 2**63 - 1
 """Where a pending operation ends."""
+
+SUMS_MAX: Final = 32
+"""The states of an object of more sums are kept where their bytes are counted."""
 
 Integers = npt.NDArray[np.int64]
 
@@ -52,6 +55,7 @@ class Forms:
         self.model, self._forms = model, [*distinct]
         rule = getattr(model, "is_pure", lambda *_: False)
         self.pure = [form.result is not MISSING and bool(rule(form.call, form.result)) for form in self._forms]
+        self._sums: list[tuple[list[Shift], bool, bool]] = []
 
     @cached_property
     def _codes(self) -> dict[Any, int]:
@@ -73,6 +77,15 @@ class Forms:
             self._forms.append(form)
             self.pure.append(not isinstance(form.result, Missing) and is_pure(self.model, form.call, form.result))
         return code
+
+    def as_sums(self) -> tuple[list[tuple[list[Shift], bool, bool]], int] | None:
+        """Of each form its shifts, whether it has any answer, and whether it is optional; and how many sums there are."""
+        shifts, new = member(self.model, "shifts"), self._forms[len(self._sums) :]
+        if shifts is None or not is_told_whole(self.model, new):
+            return None
+        self._sums += [([*shifts(form.call, form.result)], form.result is MISSING, form.optional) for form in new]
+        count = max(len(member(self.model, "sums")), 1)
+        return (self._sums, count) if count <= SUMS_MAX else None
 
     def pending(self, code: int) -> int:
         """The same call, with an unknown outcome."""

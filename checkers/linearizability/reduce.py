@@ -20,13 +20,13 @@ What remains is 1-minimal: no single operation more can be left out. The scheme 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import chain, combinations
 from typing import Final, TypeAlias
 
 import msgspec
 
-from ...histories.event import Kind, Operation
+from ...histories.event import Kind, Operation, Process
 from ..minimal import without_chunks
 from .engine import Searcher
 from .outlook import Asker, Outlook
@@ -51,6 +51,9 @@ SOON: Final = 20
 PAIRED_MAX: Final = 12
 """Of so many operations any two are left out together, too: an element that came and went, a lock that was released."""
 
+IN_TURN_MAX: Final = 200
+"""Of so many, two are left out together that one process did in turn."""
+
 ORDER_STEPS: Final = 100_000
 """Configurations that may be looked at to find the order that a counter-example is drawn with."""
 
@@ -72,6 +75,7 @@ class Counterexample(msgspec.Struct, frozen=True):
         silent: how many operations were left out that nobody answered: with them more may be allowed, and not what was seen.
         minimal: whether no single one can be left out; if not, the steps ran out.
         is_anchored: whether one of its operations tells the state, and all that may have come after it was searched.
+        starts: the codes of the states from which it was searched.
     """
 
     parts: Sequence[Part]
@@ -84,6 +88,13 @@ class Counterexample(msgspec.Struct, frozen=True):
     silent: int
     minimal: bool
     is_anchored: bool
+    starts: Sequence[int]
+
+    @property
+    def others(self) -> list[Part]:
+        """Those of its operations that may have taken effect before the last one."""
+        kept = {part.operation.invocation for part in self.kept if part is not self.last}
+        return [part for part in self.prefix.parts if part.operation.invocation in kept]
 
 
 class Reducer:
@@ -174,6 +185,7 @@ class Reducer:
             silent,
             minimal=self._remaining > 0,
             is_anchored=self._anchor is not None,
+            starts=self._starts,
         )
 
     def _ended_at(self, place: int) -> Part:
@@ -190,8 +202,7 @@ class Reducer:
 
         Nothing where no order was found in a few steps.
         """
-        kept = {part.operation.invocation for part in example.kept if part is not example.last}
-        others = [part for part in example.prefix.parts if part.operation.invocation in kept]
+        others = example.others
         shard, step = example.prefix.shard(others), self._engine.transitions
         found = self._engine.search_by(step, self._starts, shard, steps_max=ORDER_STEPS)
         if found.order is None:
@@ -233,7 +244,9 @@ class Reducer:
             smaller = without_chunks(left, size, will_do)
             size = 1 if size == 1 and len(smaller) < len(left) else size // 2
             left = smaller
-        return _without_pairs(left, will_do) if len(left) <= PAIRED_MAX else left
+        while len(left) > PAIRED_MAX and len(smaller := _without_pairs(left, _in_turn(left), will_do)) < len(left):
+            left = smaller
+        return _without_pairs(left, combinations(left, 2), will_do) if len(left) <= PAIRED_MAX else left
 
     def _search(self, shard: Shard) -> Found:
         found = self._engine.search_by(self._engine.transitions, self._starts, shard, steps_max=max(self._remaining, 0))
@@ -254,9 +267,18 @@ def _without_groups(groups: Sequence[Sequence[Part]], will_do: WillDo) -> list[P
     return joined(groups)
 
 
-def _without_pairs(rest: Sequence[Part], will_do: WillDo) -> list[Part]:
-    """Leave out any two operations that can only be left out together."""
-    left, pairs = list(rest), combinations(rest, 2)
+def _in_turn(parts: Sequence[Part]) -> Iterator[tuple[Part, Part]]:
+    """Each of the last operations with the one that its process did before, where that was something else."""
+    latest: dict[Process, Part] = {}
+    for part in parts[-IN_TURN_MAX:]:
+        before, latest[part.operation.process] = latest.get(part.operation.process, part), part
+        if before.operation.action != part.operation.action:
+            yield before, part
+
+
+def _without_pairs(rest: Sequence[Part], pairs: Iterable[tuple[Part, Part]], will_do: WillDo) -> list[Part]:
+    """Leave out those of these pairs that can be; such operations can only be left out together."""
+    left = list(rest)
     for pair in pairs:
         shorter = [part for part in left if part not in pair]
         if len(shorter) == len(left) - 2 and will_do(shorter):

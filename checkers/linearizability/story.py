@@ -2,33 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import takewhile
 from typing import Any, Final
-
-import msgspec
 
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
 from ...specs.model import Model, acknowledgements, is_pure, member, put_by, shown_by
-from .outlook import shows
+from .engine import Searcher
+from .fates import Fate, fates, own_outlook
+from .lines import NAMES_MAX, lines_of, several
+from .outlook import Outlook, shows
 from .outside import UNSEEN
 from .prefix import Part
-from .prepare import answer_of, call_of
+from .prepare import Forms, answer_of, call_of
 from .reduce import Counterexample
-from .transitions import Transitions
-
-LINES_MAX: Final = 40
-"""How many operations a story tells one by one."""
-
-NAMES_MAX: Final = 3
-"""How many answers or operations a sentence names."""
 
 SOURCES_MAX: Final = 12
 """So many elements of an answer are told, and so many who wrote them."""
 
 TEXT_MAX: Final = 200
 """How long an answer may be that a sentence tells in full."""
+
+CALL_MAX: Final = 30
+"""How long a list of arguments may be that a sentence repeats; else it says whose call that was."""
 
 AGAIN: Final = " again"
 
@@ -47,65 +45,81 @@ DONE: Final[Mapping[str, str]] = {
 
 
 def story_of(
-    history: History, model: Model[Any], example: Counterexample, transitions: Transitions, unseen_until: int
+    history: History, forms: Forms, example: Counterexample, engine: Searcher, unseen_until: int
 ) -> Sequence[str]:
-    """One sentence, and the operations of the counter-example in the order in which they began.
+    """One sentence, the operations of the counter-example in the order in which they began, and what follows from them.
 
     Operations that were not searched with it, up to the place `unseen_until`, may allow other answers, though not the one given.
     """
-    story = _Story(history, model, example, transitions)
-    return story.sentence(unseen_until), *shortened(story.lines())
+    story = _Story(history, forms.model, example)
+    lines = story.lines(fates(example, forms, engine))
+    if example.outlook is not None and (unseen_until < 0 or story.tells_state(story.after(), unseen_until)):
+        return _capital(story.demand(example.outlook)), *lines
+    return _capital(story.impossible()), *lines, *story.reason(own_outlook(example, forms, engine))
 
 
-def shortened(lines: Sequence[str]) -> list[str]:
-    """The lines, or the last of them where there are too many to read."""
-    left = len(lines) - LINES_MAX
-    return list(lines) if left <= 0 else [f"  {left} operations, and then", *lines[left:]]
+def _capital(sentence: str) -> str:
+    """The name of an action stays as it is spelt."""
+    return f"T{sentence[1:]}" if sentence.startswith("the ") else sentence
 
 
 class _Story:
-    def __init__(self, history: History, model: Model[Any], example: Counterexample, transitions: Transitions) -> None:
-        self.history, self.model, self.example, self.transitions = history, model, example, transitions
+    def __init__(self, history: History, model: Model[Any], example: Counterexample) -> None:
+        self.history, self.model, self.example = history, model, example
         self.last = example.last.operation
+        self.answer = answer_of(history, model, self.last)
         self.others = [part for part in example.kept if part is not example.last]
 
-    def lines(self) -> list[str]:
+    def lines(self, unanswered: Iterable[Fate]) -> list[str]:
         """The operations; of many that only wrote what was read, the last few."""
         sources = self.example.sources
         folded = {part.operation.invocation for part in sources[:-NAMES_MAX] if len(sources) > SOURCES_MAX}
         folded &= {part.operation.invocation for part in self.others if part.operation.outcome is not Kind.FAIL}
         lines = [f"  {len(folded)} operations that wrote what was read, and"] if folded else []
-        return lines + [
-            f"  {self.line(part.operation)}" for part in self.example.kept if part.operation.invocation not in folded
-        ]
+        told = [part.operation for part in self.example.kept if part.operation.invocation not in folded]
+        return lines + lines_of(
+            told, self.model, {each.part.operation.invocation: self.fate(each) for each in unanswered}
+        )
 
-    def line(self, operation: Operation) -> str:
-        """An operation as it stands in the history, with its acknowledgement spelt out."""
-        if operation.outcome is Kind.OK:
-            operation = msgspec.structs.replace(operation, result=answer_of(self.history, self.model, operation))
-            if operation.result is None and operation.action in acknowledgements(self.model):
-                return f"{msgspec.structs.replace(operation, result=MISSING)} -> ok"
-        return str(operation)
+    def fate(self, fate: Fate) -> str:
+        """What an operation that nobody answered must have done, or may have."""
+        outlook, usual = fate.outlook, acknowledgements(self.model).get(fate.part.operation.action, MISSING)
+        answers = [] if outlook is None else _named(each.value for each in outlook.answers)
+        returned = f", and returned {_either(answers)}" if answers and answers != [_short(usual)] else ""
+        return f"it {'must' if fate.is_needed else 'may'} have taken effect{returned}"
 
-    def sentence(self, unseen_until: int) -> str:
-        """What must have been answered, and what was."""
-        outlook, answer = self.example.outlook, answer_of(self.history, self.model, self.last)
+    def opening(self) -> str:
+        """`After write(7) returned, `."""
         after = self.after()
-        opening = "" if after is None else f"After {self.called(after)} {self.returned(after)}, "
-        returned = f"it {self.returned(self.last, whole=True)}{self.origin(answer)}"
-        if outlook is None or not (unseen_until < 0 or self.tells_state(after, unseen_until)):
-            return self.impossible(opening, answer)
-        if missing := _missing([each.value for each in outlook.answers], answer):
-            return f"{opening}{self.called(self.last)} must show {missing}."
-        if not outlook.answers:
-            must = f"is not possible{self.because(outlook.states)}"
+        return "" if after is None else f"After {self.called(after)} {self.returned(after)}, "
+
+    def demand(self, outlook: Outlook) -> str:
+        """What must have been answered, and what was."""
+        allowed, opening = [each.value for each in outlook.answers], f"{self.opening()}{self.called(self.last)}"
+        lacking, _ = _differences(allowed, self.answer)
+        if lacking and isinstance(self.answer, tuple) and len(self.answer) > SOURCES_MAX:
+            return f"{opening} must show {lacking[-1]}; it returned {len(self.answer)} elements without it."
+        if not allowed:
+            must = f"is not possible{_because(outlook)}"
         else:
-            answers = list({identity(each.value): _short(each.value) for each in outlook.answers}.values())
-            says_why = any(isinstance(each.value, bool) for each in outlook.answers)
-            why = self.because([each.state for each in outlook.answers]) if says_why else ""
-            which = self.bound([each.value for each in outlook.answers], answer) or _either(answers)
-            must = f"must return {which}{self.overlapping(after) if len(answers) > 1 else ''}{why}"
-        return f"{opening}{self.called(self.last)} {must}; {returned}."
+            answers = _named(allowed)
+            why = _because(outlook) if any(isinstance(each, bool) for each in allowed) else ""
+            overlapping = self.overlapping(self.after()) if len(answers) > 1 else ""
+            must = f"must return {self.bound(allowed) or _either(answers)}{overlapping}{why}"
+        return f"{opening} {must}; it {self.returned(self.last, whole=True)}{self.origin(self.answer)}."
+
+    def reason(self, outlook: Outlook | None) -> Iterator[str]:
+        """Why the operations of the story do not allow the answer, where that takes a second look."""
+        if outlook is None or self.origin(self.answer):
+            return
+        allowed = [each.value for each in outlook.answers]
+        lacking, besides = _differences(allowed, self.answer)
+        if lacking or besides:
+            shown = (f"{verb} show {several(some)}" for verb, some in (("must", lacking), ("cannot", besides)) if some)
+            yield f"By these operations it {', and '.join(shown)}"
+        elif isinstance(self.answer, bool) or not getattr(self.model, "is_cell", False):
+            must = f"must return {self.bound(allowed) or _either(_named(allowed))}" if allowed else "is not possible"
+            yield f"By these operations it {must}{_because(outlook)}"
 
     def tells_state(self, operation: Operation | None, since: int) -> bool:
         """Whether an operation began after that place, and what was before it makes no difference."""
@@ -114,17 +128,17 @@ class _Story:
             return False
         return bool([*leaves(call_of(self.model, operation), answer_of(self.history, self.model, operation))])
 
-    def impossible(self, opening: str, answer: Value | Missing) -> str:
+    def impossible(self) -> str:
         """What cannot have been answered, where nobody knows all that can."""
-        origin, returned = self.origin(answer), self.returned(self.last, whole=True)
+        origin, returned = self.origin(self.answer), self.returned(self.last, whole=True)
         if origin not in {"", AGAIN}:
             return f"{self.called(self.last)} {returned}{origin}."
-        return (
-            f"{opening}{self.called(self.last)} cannot return{returned.removeprefix('returned')}{origin}, but it did."
-        )
+        what = f"{returned.removeprefix('returned')}{origin}"
+        return f"{self.opening()}{self.called(self.last)} cannot return{what}, but it did."
 
-    def bound(self, allowed: Sequence[Any], answer: Any) -> str:
+    def bound(self, allowed: Sequence[Any]) -> str:
         """`at least 7`, where a sum may be many and was answered with less than all of them, or with more."""
+        answer: Any = self.answer
         is_sum = getattr(self.model, "adds_up", False) and all(type(each) is int for each in (*allowed, answer))
         if not is_sum or len(allowed) <= NAMES_MAX or min(allowed) < answer < max(allowed):
             return ""
@@ -142,20 +156,12 @@ class _Story:
     def returned(self, operation: Operation, *, whole: bool = False) -> str:
         """`returned`, and what, where that is more than an acknowledgement; `whole`: also what only repeats the question."""
         answer = answer_of(self.history, self.model, operation)
-        repeats = not whole and isinstance(answer, tuple) and same(answer, operation.argument)
+        is_long = len(_short(answer)) > CALL_MAX and isinstance(operation.argument, tuple)
+        repeats = not whole and isinstance(answer, tuple) and (is_long or same(answer, operation.argument))
         if isinstance(answer, Missing) or repeats:
-            return "returned"  # a transaction that only writes repeats itself
+            return "returned"  # a transaction repeats itself
         is_silent = answer is None and operation.action in acknowledgements(self.model)
         return "returned" if is_silent else f"returned {_short(answer)}"
-
-    def because(self, states: Iterable[int]) -> str:
-        """What the object holds, where the answer does not say it."""
-        explain = getattr(self.model, "explain", None)
-        if explain is None:
-            return ""
-        call = call_of(self.model, self.last)
-        words = [str(explain(self.transitions.state(state), call)) for state in states]
-        return f", since {_either(list(dict.fromkeys(words)))}" if words else ""
 
     def overlapping(self, after: Operation | None) -> str:
         """Which operations leave it open what must be returned."""
@@ -168,9 +174,7 @@ class _Story:
 
     def several(self, operations: Sequence[Operation]) -> str:
         """`write(1) and write(2)`."""
-        names = [self.called(operation) for operation in operations[:NAMES_MAX]]
-        more = len(operations) - len(names)
-        return " and ".join([*names, f"{more} more"] if more else names)
+        return several([*map(self.called, operations)])
 
     def origin(self, answer: Value | Missing) -> str:
         """Where the answer came from, where that is odd."""
@@ -216,16 +220,46 @@ class _Story:
         """`write(7)`; with the process where the object knows who asks."""
         arguments = [_short(part) for part in (operation.key, operation.argument) if part is not None]
         by = f" by process {operation.process}" if getattr(self.model, "by_process", False) else ""
+        if isinstance(operation.argument, tuple) and sum(map(len, arguments)) > CALL_MAX:
+            return f"the {operation.action} of process {operation.process}"
         return f"{operation.action}({', '.join(arguments)}){by}"
 
 
-def _missing(allowed: Sequence[Any], answer: Any) -> str:
-    """Which element a long answer lacks that all allowed ones have; "" where that is not what is wrong."""
-    if not allowed or not all(isinstance(each, tuple) for each in (*allowed, answer)) or len(answer) <= SOURCES_MAX:
+def _because(outlook: Outlook) -> str:
+    """What the object holds, where that is soon told; words that all reasons begin or end with are said once."""
+    told = dict.fromkeys((*outlook.reasons, *(each.why for each in outlook.answers)))
+    reasons = [each.split(" ") for each in told if isinstance(each, str)]
+    if not 0 < len(reasons) <= NAMES_MAX:
         return ""
-    lacking = set.intersection(*({*map(identity, each)} for each in allowed)) - {*map(identity, answer)}
-    first = [_short(each) for each in allowed[0] if identity(each) in lacking][-1:]
-    return f"{first[0]}; it returned {len(answer)} elements without it" if first else ""
+    opening = _common([each[:-1] for each in reasons])
+    closing = _common([each[: len(opening) : -1] for each in reasons])[::-1]
+    words = " ".join(
+        (*opening, _either([" ".join(each[len(opening) : len(each) - len(closing)]) for each in reasons]), *closing)
+    )
+    return f", since {words}" if len(reasons) == 1 or len(words) <= TEXT_MAX else ""
+
+
+def _common(sentences: Sequence[Sequence[str]]) -> list[str]:
+    """The words that all of them begin with."""
+    return [words[0] for words in takewhile(lambda words: len({*words}) == 1, zip(*sentences, strict=False))]
+
+
+def _differences(allowed: Sequence[Any], answer: Any) -> tuple[list[str], list[str]]:
+    """Of answers that are lists: the elements that all allowed ones have and this one lacks, and those that it alone has."""
+    if not allowed or not all(isinstance(each, tuple) for each in (*allowed, answer)):
+        return [], []
+    shown, others = {*map(identity, answer)}, [{*map(identity, each)} for each in allowed]
+    lacking, besides = set.intersection(*others) - shown, shown.difference(*others)
+    return (
+        [_short(each) for each in allowed[0] if identity(each) in lacking],
+        [_short(each) for each in answer if identity(each) in besides],
+    )
+
+
+def _named(answers: Iterable[Any]) -> list[str]:
+    """Each answer once; numbers in their order."""
+    distinct = [*{identity(each): each for each in answers}.values()]
+    return [*map(_short, sorted(distinct) if all(type(each) is int for each in distinct) else distinct)]
 
 
 def _short(value: Any) -> str:

@@ -157,10 +157,10 @@ def _of_locks(history: History, known: Model[Any] | None, notes: tuple[str, ...]
         history, mutex, note = locks(history)
     except Unclear as question:
         return Recognised(history=history, name="mutex", problem=str(question))
-    model = mutex if known is None else known
+    model, notes = (mutex, (*notes, note)) if known is None else (known, notes)
     header = msgspec.structs.replace(history.header, model=model_name(model))  # a part of it is of the same lock
     history = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
-    return Recognised(history=history, model=model, name=model_name(model), notes=(*notes, note))
+    return Recognised(history=history, model=model, name=model_name(model), notes=notes)
 
 
 def _of_transactions(shapes: Shapes, words: frozenset[str], known: Model[Any] | None) -> Recognised:

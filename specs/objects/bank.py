@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import ClassVar, NamedTuple, cast
 
@@ -92,6 +92,11 @@ class Bank:
     @cached_property
     def _began(self) -> dict[str, int]:
         return cast("dict[str, int]", dict(self.initial()))
+
+    @property
+    def sums(self) -> Sequence[tuple[str, int]]:
+        """One for each account."""
+        return [(f"the balance of {to_json(account)}", first) for account, first in self._began.items()]
 
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
         """What is moved and what that needs, or what is read."""

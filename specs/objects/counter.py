@@ -71,6 +71,11 @@ class Counter:
         """A sum does not show what was added."""
         return ()
 
+    @property
+    def sums(self) -> Sequence[tuple[str, int]]:
+        """There is one."""
+        return [("the counter", self.initial())]
+
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
         """What is added, or read."""
         if call.action == "add":

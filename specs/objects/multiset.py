@@ -14,6 +14,8 @@ class Multiset:
     """`add` puts its argument in once more, `remove` takes it out once, or answers false, and `count` tells how often it is there."""
 
     name: ClassVar = "multiset"
+    adds_up: ClassVar = True
+    sums: ClassVar = (("the count", 0),)
     actions: ClassVar = frozenset({"add", "count", "remove"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None, "remove": True}
 
@@ -50,6 +52,15 @@ class Multiset:
             yield Shift(most=0) if result is False else Shift(added=-1, least=1)
         elif result is not MISSING:
             yield Shift(least=result, most=result) if type(result) is int else NO_SUCH_SUM
+
+    def leaves(self, call: Call, result: Value) -> Iterator[int]:
+        """A count tells how often the element is there, and so does a removal that was refused."""
+        if (call.action == "count" and type(result) is int) or (call.action == "remove" and result is False):
+            yield int(result)
+
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
+        """A count is no element."""
+        return ()
 
     def explain(self, state: int, call: Call) -> str:
         """How often the element is there, in words."""

@@ -70,6 +70,11 @@ class Mutex:
         """Whoever is refused changes nothing."""
         return result is False
 
+    def meets(self, call: Call, result: Value) -> Iterator[LockState]:
+        """Whoever takes it has found it free."""
+        if call.action == "acquire" and result is True:
+            yield LockState()
+
     def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[LockState]:
         """It is held by whoever gives it back first."""
         first = next((call for call, _ in told if call.action == "release"), None)
@@ -101,6 +106,10 @@ class ReentrantMutex(OwnedMutex):
     """An owned mutex that its holder may take again, and gives back as many times."""
 
     name: ClassVar = "reentrant-mutex"
+
+    def meets(self, call: Call, result: Value) -> Iterator[LockState]:  # noqa: ARG002  # it holds for all
+        """Whoever takes it may have held it any number of times."""
+        yield from ()
 
     def _may_take(self, state: LockState, call: Call) -> bool:
         return not state.times or self._may_give_back(state, call)

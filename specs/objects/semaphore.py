@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import ActsAs, Call
+
+PERMITS_MET: Final = 256
+"""A search starts late from each number of permits, where there are no more than these."""
 
 
 class Semaphore:
@@ -51,6 +54,11 @@ class Semaphore:
     def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # it holds for both actions
         """Whoever is refused changes nothing."""
         return result is False
+
+    def meets(self, call: Call, result: Value) -> Iterator[int]:
+        """There are few numbers of permits that may have been left."""
+        for state in range(self._permits, -1, -1) if self._permits <= PERMITS_MET else ():
+            yield from (state for _, answer in self.step(state, call) if answer is result)
 
     def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
         """How many are left, in words."""

@@ -68,13 +68,17 @@ class SpokenCounter:
         """Whoever only looks changes nothing."""
         return not self._words[call.action].sign
 
+    def meets(self, call: Call, result: Value) -> Iterator[int]:
+        """An answer tells the sum before it."""
+        word = self._words[call.action]
+        if word.answers != "nothing" and type(result) is int:
+            yield result - (self._change(call) if word.answers == "after" else 0)
+
     def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
         """What the first answer leaves, less what was counted before it, or by operations that ended near it."""
         sums = [0, *accumulate(self._change(call) for call, _ in told)]
         for at, (call, result) in enumerate(told):
-            word = self._words[call.action]
-            if word.answers != "nothing" and type(result) is int:
-                seen = result - (self._change(call) if word.answers == "after" else 0)
+            for seen in () if isinstance(result, Missing) else self.meets(call, result):
                 yield from (seen - counted for counted in sums[max(0, at - NEAR) : at + NEAR])
                 return
 

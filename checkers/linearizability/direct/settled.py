@@ -136,6 +136,17 @@ class Settled:
         few = FEW if self.rule is None else HANDFUL
         return self._only(self.of_refuted) if self._adds_up or np.count_nonzero(self.of_refuted) <= few else None
 
+    @property
+    def so_far(self) -> History | None:
+        """What was known of that object by the first impossible event, where every operation of it counts."""
+        if not self._adds_up:
+            return None
+        assert self.refuted is not None
+        until = self._columns.ended[self.refuted.event]
+        pairing = self.history.pairing.take(self.of_refuted & (self._columns.began < until))
+        ends = pairing.completion[(pairing.ended != ABSENT) & (pairing.ended <= until)]
+        return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))
+
     def core(self, *, with_writers: bool) -> History:
         """What the algorithm proved it with."""
         assert self.refuted is not None
@@ -157,6 +168,12 @@ class Settled:
         """The index of the first impossible event."""
         assert self.refuted is not None
         return int(self.history.columns.index[self.history.pairing.completion[self.refuted.event]])
+
+    @property
+    def suspect(self) -> int:
+        """The index of the invocation that it completes."""
+        assert self.refuted is not None
+        return int(self.history.columns.index[self.history.pairing.invocation[self.refuted.event]])
 
     def _only(self, chosen: Chosen) -> History:
         """The events of these operations."""

@@ -46,7 +46,7 @@ def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_ref
         Contradiction: a repair gave an order that does not keep real time, or a proof that has an order.
     """
     is_owned = isinstance(case.model, OwnedMutex) and is_shipped(case.model) and not case.model.initial().times
-    if not is_owned and not any(member(case.model, name) for name in ("touches", "as_row", "leaves")):
+    if not is_owned and not any(member(case.model, name) for name in ("touches", "as_row", "leaves", "meets")):
         return engine.search(case.shards, steps_max=steps_max)
     every = [Attempts(shard, case.forms, engine, budget(shard, steps_max)) for shard in case.shards]
     long = [each for each in every if len(each.shard) > SOME]
@@ -65,6 +65,18 @@ def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_ref
     for attempts in left:
         attempts.start_late()
     return [each.found for each in every]
+
+
+def refuted_near(case: Prepared, engine: Searcher, steps_max: int | None, suspect: int) -> list[Found] | None:
+    """What is found for each shard, if a late start refutes the operation that this event began; the others are not tried."""
+    for at, shard in enumerate(case.shards):
+        for stuck in np.flatnonzero(shard.invocation == suspect).tolist():
+            attempts = Attempts(shard, case.forms, engine, budget(shard, steps_max))
+            attempts.found = Found(None, 0, stuck, decided=True)
+            attempts.start_late()
+            if attempts.found.stretch is not None:
+                return [attempts.found if other == at else UNTRIED for other in range(len(case.shards))]
+    return None
 
 
 def _search(engine: Searcher, some: Sequence[tuple[Attempts, int]]) -> None:
@@ -207,9 +219,9 @@ class Attempts:
         """Search a part; if it has no order, it is the proof, unless it gets past what is known to be impossible."""
         steps = min(self.remaining // SHARES, max(self.remaining // SHARES**3, SHARES * _short(stretch.shard)))
         outcome = self._search(stretch, max(steps, steps_min))
-        stuck = self._note(stretch.shard, outcome)
-        is_later = stretch.anchor is not None and self.found.decided and stuck != self.found.stuck
-        if outcome.refuted and not is_later:
+        stuck, ends = self._note(stretch.shard, outcome), self.shard.ended
+        is_known = stretch.anchor is not None and self.found.decided
+        if outcome.refuted and not (is_known and ends[stuck] > ends[self.found.stuck]):
             self.found = Found(None, self.found.steps, stuck, decided=True, stretch=stretch)
         return outcome
 
