@@ -20,7 +20,7 @@ from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
 from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .check import Linearizable
-from .classes import classes_of
+from .classes import classes_of, fewest_elements
 from .engine import budget
 from .lines import lines_of
 from .prepare import call_of, prepare
@@ -139,10 +139,11 @@ def in_sets(checker: Linearizable, history: History) -> Verdict:
         elif steps >= budget(shard, checker.steps_max):
             return undecided_on(history, f"the steps ran out at {told[stuck]}; --steps allows more")
         else:
-            before = tuple(each for each in told if not told[stuck].precedes(each))
+            before = [each for each in told if not told[stuck].precedes(each)]
+            kept = fewest_elements(history.only(before), case.model, told[stuck])
             opening = f"Neither alone nor together with others that were open is this possible: {told[stuck]}"
-            story = (opening, *lines_of(before, case.model))
-            return Refuted(Anomaly("not-linearizable", story, before, history.only(before)), **about)
+            story = (opening, *lines_of(kept.operations, case.model))
+            return Refuted(Anomaly("not-linearizable", story, kept.operations, kept), **about)
     return Upheld(**about, witness=tuple(witness), notes=history.remarks)
 
 

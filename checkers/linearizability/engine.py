@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from types import ModuleType
-from typing import Final
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ... import native
 from ...histories.errors import UsageError
+from ...specs.consistency.lattice import Contradiction
 from .cells import DEEDS, Cells
 from .prepare import Forms, Integers, Prepared, Shard
 from .repair import FormFacts, Repaired, repair
@@ -89,7 +90,7 @@ class Pure(Searcher):
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]
     ) -> list[Found]:
-        return [search(shard, pure, step, starts, steps_max=steps_max) for shard, steps_max in shards]
+        return [_proven(search(shard, pure, step, starts, steps_max=steps_max)) for shard, steps_max in shards]
 
 
 class Native(Searcher):
@@ -98,22 +99,23 @@ class Native(Searcher):
     def __init__(self, core: ModuleType, forms: Forms, memory_max: int | None = None) -> None:
         super().__init__(forms, memory_max)
         self._core = core
-        self._cells = Cells(forms) if type(forms.model) in DEEDS else None
+        self._cells = Cells(forms) if type(forms.model) in DEEDS and memory_max is None else None
 
     def search_within(self, shards: Sequence[tuple[Shard, int]]) -> list[Found]:
         """What is found for each shard, in at most so many configurations."""
         if shards and self._share is None:  # the core's own objects count no bytes
             asked = _columns(shards), self._forms.pure
             if self._cells is not None:
-                answers = self._core.search_cells(*asked, self._cells.forms(), self._cells.cell, self._cells.texts())
-                return [Found(*answer) for answer in answers]
+                return _taken(
+                    self._core.search_cells(*asked, self._cells.forms(), self._cells.cell, self._cells.texts())
+                )
             if (sums := self._forms.as_sums()) is not None:
                 with suppress(OverflowError):  # a number is too large for it
-                    return [Found(*answer) for answer in self._core.search_sums(*asked, *sums)]
+                    return _taken(self._core.search_sums(*asked, *sums))
         return super().search_within(shards)
 
     def _repair(self, facts: FormFacts, shards: Sequence[tuple[Shard, int]]) -> list[Repaired]:
-        told, settings = (facts.table, facts.starts, facts.optional), (facts.start, facts.room, facts.reach)
+        told, settings = (facts.table, facts.starts, facts.optional.tolist()), (facts.start, facts.room, facts.reach)
         return [
             Repaired(*each)
             for each in self._core.repair_orders(facts.kind, _columns(shards), told, facts.joins, settings)
@@ -122,11 +124,22 @@ class Native(Searcher):
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]
     ) -> list[Found]:
-        return [Found(*answer) for answer in self._core.search_model(_columns(shards), pure, starts, step)]
+        return _taken(self._core.search_model(_columns(shards), pure, starts, step))
 
 
 def _columns(shards: Sequence[tuple[Shard, int]]) -> list[tuple[Integers, Integers, Integers, int]]:
     return [(shard.form, shard.began, shard.ended, steps_max) for shard, steps_max in shards]
+
+
+def _taken(answers: Iterable[tuple[Any, ...]]) -> list[Found]:
+    return [_proven(Found(*answer)) for answer in answers]
+
+
+def _proven(found: Found) -> Found:
+    """Raises: Contradiction: its order did not hold when it was replayed."""
+    if found.order is not None and not found.decided:
+        raise Contradiction("the search found an order that the model does not follow")
+    return found
 
 
 def _open_if_full(found: Found, step: Transitions) -> Found:

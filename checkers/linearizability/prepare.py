@@ -138,6 +138,14 @@ class Shard:
         """The chosen operations alone: a mask, or their places in ascending order."""
         return Shard(self.name, self.form[chosen], self.began[chosen], self.ended[chosen], self.invocation[chosen])
 
+    def is_order(self, places: Integers, *, optional: Any = False) -> bool:
+        """Whether these keep real time, and are none twice, and every complete one that is not `optional`."""
+        often = np.bincount(places, minlength=len(self))
+        is_late = self.ended[places] < np.maximum.accumulate(self.began[places])
+        return not (
+            is_late.any() or np.any((often > 1) | ((often == 0) & (self.ended != NEVER) & np.logical_not(optional)))
+        )
+
     @property
     def pending(self) -> int:
         """How many of them have no known outcome."""

@@ -24,6 +24,7 @@ from __future__ import annotations
 from bisect import bisect_left, insort
 from collections.abc import Callable, Iterator, Sequence
 from heapq import heappop, heappush
+from itertools import pairwise
 from typing import Final, NamedTuple, TypeAlias
 
 import msgspec
@@ -63,7 +64,8 @@ class Found(msgspec.Struct, frozen=True):
         order: a linearization, as places of operations in the shard; None where there is none, or none was found.
         steps: how many configurations were looked at.
         stuck: None where there is an order; else the operation whose completion no configuration could pass.
-        decided: whether everything was looked at; if not, the events before the completion of `stuck` are verified.
+        decided: whether everything was looked at; if not, the events before the completion of `stuck` are verified. Of an order:
+            whether it held when it was replayed.
         ends: the codes of the states in which configurations were stuck there, sorted; none where there is an order.
         stretch: where there is no order: a part that proves so, if one is known.
         is_repaired: whether it was decided by repairing an order, and not by a search.
@@ -85,8 +87,8 @@ class Found(msgspec.Struct, frozen=True):
 
 Used: TypeAlias = tuple[tuple[int, int], ...]
 
-Taken: TypeAlias = "tuple[int, Taken] | None"
-"""The last operation that took effect, and those before it."""
+Taken: TypeAlias = "tuple[int, int, Taken] | None"
+"""The last operation that took effect, the state that it left, and those before it."""
 
 
 class Configuration(NamedTuple):
@@ -104,13 +106,13 @@ class Configuration(NamedTuple):
     before: int | None
     taken: Taken
 
-    def order(self) -> list[int]:
-        """The operations that led here."""
-        order, taken = [], self.taken
+    def way(self) -> list[tuple[int, int]]:
+        """The operations that led here, each with the state that it left."""
+        way, taken = [], self.taken
         while taken is not None:
-            operation, taken = taken
-            order.append(operation)
-        return order[::-1]
+            operation, state, taken = taken
+            way.append((operation, state))
+        return way[::-1]
 
 
 class _Choices(NamedTuple):
@@ -136,6 +138,13 @@ def search(
 ) -> Found:
     """Look for a linearization from any of the states `starts`, in at most `steps_max` configurations."""
     return _Search(shard, pure, step, steps_max).run(starts)
+
+
+def follows(shard: Shard, step: Transition, start: int, way: Sequence[tuple[int, int]]) -> bool:
+    """The proof that these operations, each with the state that it left, are an order; it has none of the rules above."""
+    order, states = np.array([each for each, _ in way], dtype=np.int64), pairwise((start, *(state for _, state in way)))
+    steps = zip(shard.form[order].tolist(), states, strict=True)
+    return shard.is_order(order) and all(after in step(before, form) for form, (before, after) in steps)
 
 
 class OpenOperations:
@@ -232,7 +241,7 @@ class _OutOfSteps(Exception):
 class _Search:
     def __init__(self, shard: Shard, pure: Sequence[bool], step: Transition, steps_max: int) -> None:
         self.form: list[int] = shard.form.tolist()
-        self.pure, self.step, self.steps_max = pure, step, steps_max
+        self.shard, self.pure, self.step, self.steps_max = shard, pure, step, steps_max
         self.window = OpenOperations(shard)
         self.steps = 0
         self.deepest = 0
@@ -244,7 +253,9 @@ class _Search:
             for state in starts:
                 reached = self.walk(Configuration(0, frozenset(), (), state, None, None))
                 if reached is not None:
-                    return Found(reached.order(), self.steps, None, decided=True)
+                    way = reached.way()
+                    holds = follows(self.shard, self.step, state, way)
+                    return Found([each for each, _ in way], self.steps, None, decided=holds)
         except _OutOfSteps:
             return self.not_found(decided=False)
         return self.not_found(decided=True)
@@ -309,7 +320,7 @@ class _Search:
             return at
         taken = at.taken
         for operation in ready:
-            taken = operation, taken
+            taken = operation, at.state, taken
         return at._replace(done=at.done.union(ready), before=None, taken=taken)
 
     def seen(self, at: Configuration) -> bool:
@@ -330,7 +341,9 @@ class _Search:
                 continue
             tried.add(form)
             for state in self.useful(at, form):
-                yield at._replace(done=at.done | {operation}, state=state, before=None, taken=(operation, at.taken))
+                yield at._replace(
+                    done=at.done | {operation}, state=state, before=None, taken=(operation, state, at.taken)
+                )
 
     def pending_choices(self, at: Configuration) -> Iterator[Configuration]:
         """Those that one more pending operation leads to, the form that was begun last first."""
@@ -343,7 +356,7 @@ class _Search:
             for state in self.useful(at, form):
                 if state == at.state:
                     continue
-                to = at._replace(used=used, state=state, before=at.state, taken=(available[count], at.taken))
+                to = at._replace(used=used, state=state, before=at.state, taken=(available[count], state, at.taken))
                 if self.leads_on(to):
                     yield to
                 elif to.level == self.deepest:

@@ -34,7 +34,7 @@ from upheld.testing.execution import Execution, Use
 
 HISTORIES = 3_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
 STARTS = {"bounded-queue": 2, "blocking-queue": 2, "relaxed-queue": 2, "lru-cache": 2, "kv of strings": ""}
-NAMES = "register cas-register kv lossy-map multi-register counter bank set queue stack deque priority-queue owned-mutex reentrant-mutex fenced-mutex"
+NAMES = "register cas-register kv lossy-map multi-register counter bank set queue stack deque priority-queue owned-mutex reentrant-mutex fenced-mutex mutex semaphore"
 
 
 def history_of(name, model, dice):
@@ -195,6 +195,11 @@ def test_a_cache_that_is_left_open_is_not_refuted_for_what_a_register_may_not_do
     assert word(check_linearizability(generated(tmp_path, **CACHE), steps_max=10)) == "undecided"
 
 
+def test_a_stale_read_refutes_a_cache_however_hard_it_is_to_tell_which_keys_it_kept(tmp_path) -> None:
+    history = generated(tmp_path, **CACHE, processes=64, pending=0.2, anomaly="stale-read")
+    assert len(Linearizable(steps_max=10_000).check(history).anomaly.operations) == 3
+
+
 @pytest.mark.parametrize("anomaly", ["", "stale-read"])
 def test_keys_that_are_decided_side_by_side_have_the_same_verdict(anomaly, tmp_path, monkeypatch) -> None:
     history = generated(tmp_path, model="register", keys=5, pending=0.1, failing=0.1, anomaly=anomaly)
@@ -204,12 +209,18 @@ def test_keys_that_are_decided_side_by_side_have_the_same_verdict(anomaly, tmp_p
 
 
 @pytest.mark.parametrize("name", ["bank", "counter"])
-def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch, tmp_path) -> None:
+def test_a_sum_that_is_out_of_bounds_refutes_where_no_search_comes_to_an_end(name, tmp_path) -> None:
     crowded = generated(tmp_path, model=name, processes=64, pending=0.2, anomaly="stale-read")
     assert Linearizable(steps_max=1_000).check(crowded).method == "the bounds of a sum"
+
+
+@pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
+def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch) -> None:
     monkeypatch.setattr(bounds, "SOME", 0)
     model = MODELS[name](WORKLOADS[name].initial)
     cases = [prepare(history_of(name, model, Random(seed)), model) for seed in range(HISTORIES)]
-    assert {engine_for(case, None).search(case.shards)[0].refuted for case in cases if bounds.out_of_bounds(case)} == {
-        True
-    }
+    found = [(case, wrong) for case in cases if (wrong := bounds.out_of_bounds(case))]
+    assert found
+    for case, wrong in found:
+        assert any(each.refuted for each in engine_for(case, None).search(case.shards))
+        assert wrong.sign * (wrong.shown - wrong.known) > wrong.helping - wrong.hindering

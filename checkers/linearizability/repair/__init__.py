@@ -10,6 +10,7 @@ A search tries what may come next, and so pays for all clients that are open. Th
 
 from .evidence import counter_example, in_turn
 from .facts import FormFacts, facts_of
+from .replay import follows
 from .solver import Repaired, repair
 
-__all__ = ("FormFacts", "Repaired", "counter_example", "facts_of", "in_turn", "repair")
+__all__ = ("FormFacts", "Repaired", "counter_example", "facts_of", "follows", "in_turn", "repair")

@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import Any, Final, Literal, NamedTuple, TypeAlias
 
 import numpy as np
+import numpy.typing as npt
 
 from ....histories.columns import ABSENT, Table
 from ....histories.event import MISSING
@@ -38,7 +39,7 @@ class FormFacts(NamedTuple):
     kind: Literal["cells", "row"]
     table: Integers
     starts: Integers
-    optional: Sequence[bool]
+    optional: npt.NDArray[np.bool_]
     is_exact: bool
     joins: Integers = NO_JOINS
     start: int = 0
@@ -48,6 +49,15 @@ class FormFacts(NamedTuple):
     def of(self, form: int) -> list[list[int]]:
         """Those of one form."""
         return [*self.table[self.starts[form] : self.starts[form + 1]].tolist()]
+
+    def without_room(self) -> FormFacts | None:
+        """Of a cache, what holds whichever cells it keeps: that one is gone says nothing. None of all other objects."""
+        if self.kind != "cells" or not self.room:
+            return None
+        kind, _, value = self.table.T
+        is_kept = (kind == cells.LEAVES) | ((kind == cells.FINDS) & (value != self.start))
+        starts = np.append(0, is_kept.cumsum())[self.starts]
+        return self._replace(table=self.table[is_kept], starts=starts, is_exact=False, room=0)
 
     def apply_to(self, forms: Integers) -> bool:
         """Whether operations of these forms can be repaired: not where a row gets an element twice."""
@@ -98,7 +108,10 @@ def _of_cells(model: Any, forms: Sequence[Form], outside: Outside) -> FormFacts 
         (cells.APPENDS, appends, left),
     )
     table, starts = _tabled(len(forms), whose, Table().codes(names), kinds)
-    joined, optional = np.array(joins, dtype=np.int64).reshape(-1, 3), [form.optional for form in forms]
+    joined, optional = (
+        np.array(joins, dtype=np.int64).reshape(-1, 3),
+        np.array([form.optional for form in forms], dtype=np.bool_),
+    )
     return FormFacts(
         "cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else cells.ANY, room
     )
@@ -148,5 +161,5 @@ def _of_row(model: Any, forms: Sequence[Form]) -> FormFacts:
         told.append((kind, ends[action], element))
     kinds, sides, elements = zip(*told, strict=True)
     table = np.column_stack((kinds, sides, Table().codes(elements))).astype(np.int64)
-    starts, optional = np.arange(len(forms) + 1), [False] * len(forms)
+    starts, optional = np.arange(len(forms) + 1), np.zeros(len(forms), dtype=np.bool_)
     return FormFacts("row", table, starts, optional, is_told_whole(model, forms), room=room, reach=reach)

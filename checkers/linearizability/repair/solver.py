@@ -65,7 +65,7 @@ def repair(shard: Shard, facts: FormFacts, steps_max: int) -> Repaired:
         played = PlayedCache(told, spans, facts.start, facts.room)
     else:
         played = PlayedCells(told, spans, facts.start, facts.joins.tolist())
-    return _Solver(played, Lineup(spans, [facts.optional[form] for form in forms])).run(steps_max)
+    return _Solver(played, Lineup(spans, facts.optional[shard.form].tolist())).run(steps_max)
 
 
 class _Solver:

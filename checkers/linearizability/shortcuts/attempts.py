@@ -18,7 +18,7 @@ from ....specs.objects.queue import Queue
 from ...reads_from.traced import Outside
 from ..engine import Searcher, budget
 from ..prepare import Forms, Integers, Prepared, Shard
-from ..repair import FormFacts, Repaired, counter_example, facts_of, in_turn
+from ..repair import FormFacts, Repaired, counter_example, facts_of, follows, in_turn
 from ..search import Found, Stretch, Transition
 from ..transitions import START
 from .anchors import stretches
@@ -43,7 +43,7 @@ def searched(case: Prepared, engine: Searcher, steps_max: int | None, *, one_ref
     Where `one_refutes`, no long search is begun once a shard has no order.
 
     Raises:
-        Contradiction: a repair gave an order that does not keep real time, or a proof that has an order.
+        Contradiction: a repair gave an order that is none, or a proof that has an order.
     """
     is_owned = isinstance(case.model, OwnedMutex) and is_shipped(case.model) and not case.model.initial().times
     if not is_owned and not any(member(case.model, name) for name in ("touches", "as_row", "leaves", "meets")):
@@ -97,6 +97,11 @@ def _repair(some: Sequence[Attempts], outside: Outside = "nothing") -> None:
         return
     parts = zip(some, np.split(dense, np.cumsum([len(each.shard) for each in some[:-1]], dtype=int)), strict=True)
     asked = [(each, dataclasses.replace(each.shard, form=mine)) for each, mine in parts if facts.apply_to(mine)]
+    if (wider := facts.without_room()) is not None:  # that is quick, and what it refutes has no order
+        found = engine.repair(wider, [(shard, each.remaining // SHARES) for each, shard in asked])
+        for (attempts, shard), outcome in zip(asked, found, strict=True):
+            attempts.take_proof(outcome, wider, shard)
+        asked = [(each, shard) for each, shard in asked if not each.found.refuted]
     found = engine.repair(facts, [(shard, each.remaining // 2) for each, shard in asked])
     for (attempts, shard), outcome in zip(asked, found, strict=True):
         attempts.take_repair(outcome, facts, shard)
@@ -167,16 +172,24 @@ class Attempts:
 
     def take_repair(self, outcome: Repaired, facts: FormFacts, shard: Shard) -> None:
         """Take in what a repair has found, as far as it is confirmed; `shard` is the one that it had."""
+        self.take_proof(outcome, facts, shard)
+        if outcome.stuck is None and not self.found.decided:
+            order = np.asarray(outcome.order, dtype=np.int64)
+            is_order = shard.is_order(order, optional=facts.optional[shard.form])
+            if not is_order or (facts.is_exact and not follows(facts, shard.form[order])):
+                raise Contradiction("a repaired order does not hold when it is replayed")
+            if (proven := order if facts.is_exact else self._confirmed(order)) is not None:
+                self.found = Found(proven.astype(np.uint32), self.found.steps, None, decided=True, is_repaired=True)
+
+    def take_proof(self, outcome: Repaired, facts: FormFacts, shard: Shard) -> None:
+        """The same, but for an order."""
         self.found = replace(self.found, steps=min(self.found.steps + outcome.steps, self.steps_max))
         self.furthest = max(self.furthest, outcome.stuck or 0)
         if part := counter_example(shard, facts, outcome):
-            stretch = Stretch(self.shard.only(part), self._object.starts)
-            if self._refute(stretch, self.remaining // 2).order is not None and facts.is_exact:
+            searched = self._refute(Stretch(self.shard.only(part), self._object.starts), self.remaining // 2)
+            if searched.order is not None and facts.is_exact:
                 raise Contradiction("no order could be repaired, and there is one of the operations that prove it")
-        elif outcome.stuck is None and not self.found.decided:
-            order = np.asarray(outcome.order, dtype=np.int64)
-            self._uphold(order if facts.is_exact else self._confirmed(order))
-        self.found = replace(self.found, is_repaired=self.found.decided)
+            self.found = replace(self.found, is_repaired=searched.refuted)
 
     def _confirmed(self, order: Integers) -> Integers | None:
         """An order by the model itself; the search tries this one first."""
@@ -184,12 +197,6 @@ class Attempts:
         outcome = self._search(Stretch(narrower, self._object.starts), self.remaining // 2)
         self._note(narrower, outcome)
         return None if outcome.order is None else self.shard.places(narrower.invocation[[*outcome.order]])
-
-    def _uphold(self, order: Integers | None) -> None:
-        if order is not None:
-            if np.any(self.shard.ended[order] < np.maximum.accumulate(self.shard.began[order])):
-                raise Contradiction("a repaired order does not keep real time")
-            self.found = Found(order.astype(np.uint32), self.found.steps, None, decided=True)
 
     def by_holders(self) -> None:
         """Look for two who held a lock at once."""

@@ -6,6 +6,7 @@ mod bits;
 mod cells;
 mod memo;
 mod parallel;
+mod replay;
 mod search;
 mod sums;
 mod used;
@@ -51,7 +52,7 @@ pub struct Found {
     pub steps: u64,
     /// None where there is an order; else the operation whose completion no configuration could pass.
     pub stuck: Option<u32>,
-    /// Whether everything was looked at.
+    /// Whether everything was looked at; of an order, whether it held when it was replayed.
     pub decided: bool,
     /// The states in which configurations were stuck there; none where there is an order.
     pub ends: Vec<u32>,

@@ -2,6 +2,7 @@
 
 use super::agenda::Agenda;
 use super::bits::Bits;
+use super::replay::follows;
 use super::used::{Used, NONE_USED};
 use super::visited::Visited;
 use super::window::Window;
@@ -29,9 +30,9 @@ pub fn search<M: Model>(
 ) -> Result<Found, M::Fault> {
     let window = Window::new(shard);
     match window.width {
-        0..=64 => Search::<[u64; 1], M>::new(window, pure, model, poll).run(starts, shard.steps_max),
-        65..=256 => Search::<[u64; 4], M>::new(window, pure, model, poll).run(starts, shard.steps_max),
-        _ => Search::<Box<[u64]>, M>::new(window, pure, model, poll).run(starts, shard.steps_max),
+        0..=64 => Search::<[u64; 1], M>::new(window, pure, model, poll).run(shard, starts),
+        65..=256 => Search::<[u64; 4], M>::new(window, pure, model, poll).run(shard, starts),
+        _ => Search::<Box<[u64]>, M>::new(window, pure, model, poll).run(shard, starts),
     }
 }
 
@@ -64,9 +65,10 @@ impl<B> Frame<B> {
     }
 }
 
-/// An operation that took effect, and the place of the one before it.
+/// An operation that took effect, the state that it left, and the place of the one before it.
 struct Taken {
     operation: u32,
+    state: u32,
     before: u32,
 }
 
@@ -119,12 +121,12 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         }
     }
 
-    fn run(mut self, starts: &[u32], steps_max: u64) -> Result<Found, M::Fault> {
+    fn run(mut self, shard: &Shard, starts: &[u32]) -> Result<Found, M::Fault> {
         for &state in starts {
             let done = B::empty(self.window.width);
             let root =
                 Configuration { level: 0, done, used: NONE_USED, spent: 0, state, before: NOTHING, last: NOTHING };
-            if let Some(found) = self.walk(root, steps_max)? {
+            if let Some(found) = self.walk(shard, root)? {
                 return Ok(found);
             }
         }
@@ -132,20 +134,21 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// None where everything was looked at in vain.
-    fn walk(&mut self, root: Configuration<B>, steps_max: u64) -> Result<Option<Found>, M::Fault> {
+    fn walk(&mut self, shard: &Shard, root: Configuration<B>) -> Result<Option<Found>, M::Fault> {
+        let start = root.state;
         let mut waiting = Agenda::new();
         let (mut patience, mut turn, mut until) = (PATIENCE[0], 0, self.steps + FIRST_TURN);
         let mut next = Some(root);
         self.trail.clear();
         loop {
             if let Some(configuration) = next {
-                match self.advance(configuration, steps_max)? {
+                match self.advance(configuration, shard.steps_max)? {
                     Advance::Choose(at) => {
                         let frame = Frame { spent: at.spent, at, candidate: 0, outcome: 0 };
                         waiting.add(frame.promise(patience), frame);
                     }
                     Advance::SeenBefore => {}
-                    Advance::Finished(last) => return Ok(Some(self.found(last))),
+                    Advance::Finished(last) => return self.found(shard, start, last).map(Some),
                     Advance::OutOfSteps => return Ok(Some(self.not_found(false))),
                 }
             }
@@ -169,14 +172,16 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         }
     }
 
-    fn found(&mut self, mut last: u32) -> Found {
-        let mut order = Vec::with_capacity(self.window.levels());
+    fn found(&mut self, shard: &Shard, start: u32, mut last: u32) -> Result<Found, M::Fault> {
+        let mut steps = Vec::with_capacity(self.window.levels());
         while let Some(taken) = self.trail.get(last as usize) {
-            order.push(taken.operation);
+            steps.push((taken.operation, taken.state));
             last = taken.before;
         }
-        order.reverse();
-        Found { order: Some(order), steps: self.steps, stuck: None, decided: true, ends: Vec::new() }
+        steps.reverse();
+        let decided = follows(shard, self.model, start, &steps)?;
+        let order = Some(steps.into_iter().map(|(operation, _)| operation).collect());
+        Ok(Found { order, steps: self.steps, stuck: None, decided, ends: Vec::new() })
     }
 
     fn not_found(&mut self, decided: bool) -> Found {
@@ -234,15 +239,15 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
             if !self.after.is_empty() {
                 at.done.insert(slot);
                 at.before = NOTHING;
-                at.last = self.take(at.last, self.window.operation[rank as usize]);
+                at.last = self.take(at.last, self.window.operation[rank as usize], at.state);
             }
         }
         Ok(())
     }
 
     /// Its place in the trail.
-    fn take(&mut self, before: u32, operation: u32) -> u32 {
-        self.trail.push(Taken { operation, before });
+    fn take(&mut self, before: u32, operation: u32, state: u32) -> u32 {
+        self.trail.push(Taken { operation, state, before });
         self.trail.len() as u32 - 1
     }
 
@@ -265,7 +270,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
             let form = self.window.form[rank as usize];
             if self.may_go(&frame.at, rank, frame.candidate) {
                 if let Some(state) = self.next_state(frame, form)? {
-                    let last = self.take(frame.at.last, self.window.operation[rank as usize]);
+                    let last = self.take(frame.at.last, self.window.operation[rank as usize], state);
                     let mut to = Configuration { state, before: NOTHING, last, ..frame.at.clone() };
                     to.done.insert(self.window.slot[rank as usize] as usize);
                     return Ok(Some(to));
@@ -292,7 +297,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
                     let to = Configuration { state, before: frame.at.state, ..frame.at.clone() };
                     if self.leads_on(&to)? {
                         let (used, spent) = (self.used.with(frame.at.used, form), frame.at.spent + 1);
-                        let last = self.take(frame.at.last, operation);
+                        let last = self.take(frame.at.last, operation, state);
                         return Ok(Some(Configuration { used, spent, last, ..to }));
                     }
                     if to.level == self.deepest {

@@ -56,7 +56,7 @@ impl<O: Object<State = u32>> Case for Search<O> {
         let pure: Vec<bool> = all().map(|each| self.is_pure(each)).collect();
         let Ok(found) = search(&shard, &pure, &mut &*self, &[self.object.start()], &mut || Ok(()));
         vec![match (found.order, found.stuck) {
-            (Some(order), _) => Verdict::Order(order),
+            (Some(order), _) if found.decided => Verdict::Order(order),
             (None, Some(event)) if found.decided => Verdict::Refuted { event, core: vec![] },
             _ => Verdict::Open,
         }]

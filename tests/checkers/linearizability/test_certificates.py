@@ -1,0 +1,80 @@
+"""A method that goes wrong gives no verdict: every order is replayed, and every counter-example refuted once more."""
+
+from __future__ import annotations
+
+from itertools import permutations
+from random import Random
+
+import numpy as np
+import pytest
+
+from upheld import check_linearizability
+from upheld.checkers.linearizability import Linearizable, engine, search
+from upheld.checkers.linearizability.prepare import prepare
+from upheld.checkers.linearizability.repair import Repaired, facts_of, follows
+from upheld.checkers.linearizability.shortcuts import attempts
+from upheld.checkers.linearizability.transitions import outcomes
+from upheld.histories.event import Kind
+from upheld.histories.history import History
+from upheld.histories.notation import parse
+from upheld.specs.consistency.lattice import Contradiction
+from upheld.specs.generation.workloads import WORKLOADS
+from upheld.specs.objects import MODELS
+from upheld.testing.execution import Execution, Use
+
+RIGHT = parse("0 invoke set 1\n1 invoke get\n0 ok set\n1 ok get 1")
+CHECKER = Linearizable("lossy-map", engine="pure")
+
+
+@pytest.mark.parametrize("spoilt", [lambda way: way[::-1], lambda way: way[:1], lambda way: way + way[-1:]])
+def test_a_search_that_finds_a_wrong_order(spoilt, monkeypatch) -> None:
+    way = search.Configuration.way
+    monkeypatch.setattr(search.Configuration, "way", lambda self: spoilt(way(self)))
+    with pytest.raises(Contradiction, match="the search found an order that the model does not follow"):
+        CHECKER.check(RIGHT)
+
+
+@pytest.mark.parametrize("order", [[1, 0], [0], [0, 1, 1]])
+def test_a_repair_that_does(order, monkeypatch) -> None:
+    monkeypatch.setattr(attempts, "SOME", 0)
+    monkeypatch.setattr(engine, "repair", lambda *_: Repaired(order, 1, None, ()))
+    with pytest.raises(Contradiction, match="does not hold when it is replayed"):
+        CHECKER.check(RIGHT)
+
+
+def test_a_search_that_overlooks_an_order_names_the_history_to_send(monkeypatch) -> None:
+    monkeypatch.setattr(search._Search, "pending_choices", lambda *_: iter(()))
+    told = parse("0 invoke set 1\n1 invoke get\n1 ok get 1")
+    verdict = check_linearizability(History(told.columns, path="seen.jsonl"), "lossy-map", engine="pure")
+    assert "brute force finds an order" in verdict.reason
+    assert verdict.reason.endswith("with the history seen.jsonl")
+
+
+@pytest.mark.parametrize(
+    ("name", "size"),
+    [
+        ("kv", ""),
+        ("multi-register", 0),
+        ("lru-cache", 2),
+        ("deque", ()),
+        ("bag", ()),
+        ("bounded-queue", 2),
+        ("relaxed-queue", 2),
+    ],
+)
+def test_facts_follow_each_other_as_the_model_has_it(name, size) -> None:
+    model, met = MODELS[name](size), set()
+    for dice in map(Random, range(12)):
+        keys = "xyz" if name == "lru-cache" else [None]
+        calls = [
+            WORKLOADS[name].ask(dice.getrandbits(12), dice.choice(keys), 1 + at, model.initial()) for at in range(5)
+        ]
+        case = prepare(Execution(model, [Use(call, 0, 0, 0, Kind.OK) for call in calls], 1).history(), model)
+        facts, (shard,) = facts_of(model, [*case.forms], "nothing"), case.shards
+        for forms in {*permutations(shard.form.tolist())}:
+            states = [model.initial()]
+            for form in forms:
+                states = [after for state in states for after in outcomes(model, state, case.forms[form])]
+            assert follows(facts, np.array(forms)) == bool(states)
+            met.add(bool(states))
+    assert met == {True, False}
