@@ -188,7 +188,7 @@ class _Assessor:
         verdict = self._search(self.history, steps_max=steps)
         if not isinstance(verdict, Undecided) or verdict.is_vacuous:
             self.models.found[LINEARIZABLE] = self._with_notes(verdict)
-            if verdict.method != BY_BOUNDS:  # of that an invariant may tell more
+            if verdict.method != BY_BOUNDS or type(self.about.model) is not objects.Bank:  # its total may tell more
                 return
         if (implied := _implied(self.about.model)) is not None and self._starts_as_told():
             with suppress(MalformedHistory):  # the search will tell what is wrong with such an answer

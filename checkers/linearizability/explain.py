@@ -9,12 +9,12 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columns import ABSENT
+from ...histories.columns import ABSENT, CODES
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.pairing import operations as operations_of
 from ...histories.turns import READS
-from ...histories.values import identity
+from ...histories.values import identity, same
 from ...specs.model import Model, put_by, shard_of, shown_by
 from ..verdict import Anomaly
 from .direct.values import place_of
@@ -115,12 +115,16 @@ def _bounds(case: Prepared, found: Sequence[Found]) -> list[tuple[int, int]]:
 
 def parts_of(history: History, case: Prepared, at: int) -> list[Part]:
     """The operations of a shard, the failed ones too, in the order in which they began."""
-    name = identity(case.shards[at].name)
+    shard, columns, pairing = case.shards[at], history.columns, history.pairing
+    forms = dict(zip(shard.invocation.tolist(), shard.form.tolist(), strict=True))
+    has_failed = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.FAIL])
+    chosen = has_failed | np.isin(columns.index[pairing.invocation], shard.invocation)
     parts = []
-    for operation in history.operations:
-        call = call_of(case.model, operation)
-        if identity(shard_of(case.model, call)) == name:
-            parts.append(Part(operation, case.forms.code(form_of(history, case.model, operation))))
+    for each in operations_of(columns, pairing.take(chosen)):
+        if each.invocation in forms:
+            parts.append(Part(each, forms[each.invocation]))
+        elif same(shard_of(case.model, call_of(case.model, each)), shard.name):
+            parts.append(Part(each, case.forms.code(form_of(history, case.model, each))))
     return parts
 
 

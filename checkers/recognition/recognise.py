@@ -21,7 +21,7 @@ from .locks import locks
 from .names import USUAL, with_found_start, with_usual_names
 from .requests import understand
 from .revision import Unclear
-from .shapes import Shapes
+from .shapes import NOTHING, Shapes
 from .transactions import (
     LOGS,
     READS_AND_WRITES,
@@ -153,11 +153,13 @@ def _of_counters(history: History, known: Model[Any] | None) -> Recognised | Non
 
 
 def _of_locks(history: History, known: Model[Any] | None, notes: tuple[str, ...]) -> Recognised:
-    try:
-        history, mutex, note = locks(history)
-    except Unclear as question:
-        return Recognised(history=history, name="mutex", problem=str(question))
-    model, notes = (mutex, (*notes, note)) if known is None else (known, notes)
+    model, shapes = known, Shapes(history)
+    if model is None or not (shapes.arguments(*LOCKS) <= NOTHING and shapes.results(*LOCKS) <= {bool}):
+        try:
+            history, mutex, note = locks(history)
+        except Unclear as question:
+            return Recognised(history=history, name="mutex", problem=str(question))
+        model, notes = (mutex, (*notes, note)) if known is None else (known, notes)
     header = msgspec.structs.replace(history.header, model=model_name(model))  # a part of it is of the same lock
     history = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
     return Recognised(history=history, model=model, name=model_name(model), notes=notes)
