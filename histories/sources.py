@@ -147,6 +147,7 @@ class Source:
             first, is_long = self.number + 1, len(text) > limit and max(map(len, lines_of(text))) > limit
             if is_long:
                 text = b"".join(line + b"\n" for line in takewhile(lambda line: len(line) <= limit, lines_of(text)))
+                self.complete = True  # as far as it is given
             if text:
                 self.number += _ends_in(text) + (not text.endswith(b"\n"))
                 yield first, text

@@ -77,7 +77,7 @@ def nanoseconds(text: str, first: First | None, known: dict[str, int]) -> int | 
         offset = timedelta(hours=int(hours or 0), minutes=int((hours or "+")[0] + (minutes or "0")))
         try:
             moment = datetime(*_day(date, first), *_hour(time, half), tzinfo=timezone(offset))
-        except (ValueError, KeyError):
+        except (ValueError, KeyError, OverflowError):
             return None
         known[name] = (moment - EPOCH) // timedelta(seconds=1)
     return known[name] * 10**9 + _fraction(part or "")

@@ -21,7 +21,8 @@ from .plain import ANSWER
 
 HEADER: Final = "upheld"
 PAIRS: Final = "pairs"
-_ENDS: Final = frozenset({"ok", "fail", "info"})
+_ENDS: Final = ("ok", "fail", "info")
+"""No set: what a damaged line has for its type may have no hash."""
 
 
 def add_jepsen(told: Mapping[str, Any], line: int, draft: Draft) -> None:
@@ -45,7 +46,7 @@ def _add_anonymous(told: Mapping[str, Any], line: int, draft: Draft) -> None:
         draft.header = msgspec.structs.replace(draft.header, order="time")
         draft.notes.append("no event names its process: each operation is a session of its own, begun when all began")
     whose = {**told, "process": len(draft) // 2, "index": None}
-    asked = {"value": None} if told.get("f") in READS else {}
+    asked = {"value": None} if str(told.get("f")) in READS else {}
     add_fields({**whose, **asked, "type": "invoke", "time": 0}, line, draft)
     add_fields({**whose, "time": len(draft)}, line, draft)
 

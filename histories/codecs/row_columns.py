@@ -109,8 +109,10 @@ class RowColumns:
         return self.read("duration", TableClock([0], unit), None)
 
     def refuse(self, row: int, problem: MalformedHistory, meaning: str) -> None:
-        """Say what is wrong with a cell of this row, which is broken."""
-        name = self._table.headings.names[self._table.headings.places[meaning]].strip()
+        """Say what is wrong with a cell of this row, which is broken; a time that has no column is told by the duration."""
+        headings = self._table.headings
+        place = headings.places.get(meaning, headings.places.get("duration"))
+        name = None if place is None else headings.names[place].strip()
         self.broken.add(row)
         self._draft.leave_out(
             MalformedHistory(problem.problem, line=self._rows.lines[row], field=name, hint=problem.hint)

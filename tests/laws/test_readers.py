@@ -19,6 +19,7 @@ from upheld.histories.codecs.codec import Draft
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.formats import CODECS
 from upheld.histories.reading import DEFAULT_OPTIONS
+from upheld.histories.sources import Limits
 
 readers = import_module("definitions.readers")
 damage = import_module("definitions.damage")
@@ -75,12 +76,25 @@ FOUND = {
     "a number of too many digits": b'{"resourceSpans":\n%b}' % (b"9" * 5_000),
     "a status that is a list": b'{"resourceSpans":[{"scopeSpans":[{"spans":[{"status":{"code":[]}}]}]}]}\n',
     "a digit that is no number": "client,op,start,end\nA,put,2026-03-01 10:00:00.1,2026-03-01 10:00:00.²\n".encode(),
+    "a day of too many digits": b"client,op,start,end\nA,get,2026-03 99999999999999999999:00:00.1,2026-03-01 10:00\n",
+    "an end less a duration that is not there": b"client,op,end,duration_ns\nA,get,7,\n",
+    "an end before the beginning by a duration": b"client,op,start,duration_ns\nA,get,7,-1\n",
 }
 
 
 @pytest.mark.parametrize("name", FOUND)
 def test_what_is_rare_among_damaged_files_is_refused(name) -> None:
     assert readers.judged(FOUND[name], {}) == "refused"
+
+
+@pytest.mark.parametrize("line", [b'{"type":[],"f":"read"}\n', b'{"type":"ok","f":[]}\n'])
+def test_so_is_an_event_without_a_process_that_has_a_list_for_a_word(line) -> None:
+    assert readers.judged(line, {"format": "jepsen-json"}) == "refused"
+
+
+def test_a_last_line_that_is_too_long_is_not_blamed_on_the_one_before_it() -> None:
+    text = writes(LOG, b"1") + b"INFO  jepsen.core - Run complete\n" + b"x" * 300
+    assert readers.judged(text, {"limits": Limits(line_bytes_max=200)}) == "refused"
 
 
 def test_a_long_word_in_a_last_line_without_an_end_and_a_comma_too_many_are_read_alike() -> None:
