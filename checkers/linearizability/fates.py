@@ -17,7 +17,7 @@ STEPS_MAX: Final = 2_000
 """Configurations that may be looked at for each of these questions."""
 
 
-class Fate(NamedTuple):
+class Unanswered(NamedTuple):
     """What became of an operation that nobody answered, as far as the others but the last one tell.
 
     Attributes:
@@ -31,7 +31,7 @@ class Fate(NamedTuple):
     outlook: Outlook | None
 
 
-def fates(example: Counterexample, forms: Forms, engine: Searcher) -> Iterator[Fate]:
+def fates(example: Counterexample, forms: Forms, engine: Searcher) -> Iterator[Unanswered]:
     """Of each such operation, where a story tells them one by one."""
     others = example.others if len(example.kept) <= LINES_MAX else []
     for part in others:
@@ -39,7 +39,7 @@ def fates(example: Counterexample, forms: Forms, engine: Searcher) -> Iterator[F
             rest = example.prefix.shard([each for each in others if each is not part])
             without = engine.search_by(engine.transitions, example.starts, rest, steps_max=STEPS_MAX)
             if without.decided:
-                yield Fate(part, without.refuted, _outlook(part, example, forms, engine))
+                yield Unanswered(part, without.refuted, _outlook(part, example, forms, engine))
 
 
 def own_outlook(example: Counterexample, forms: Forms, engine: Searcher) -> Outlook | None:

@@ -11,7 +11,7 @@ from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
 from ...specs.model import Model, acknowledgements, is_pure, member, put_by, shown_by
 from .engine import Searcher
-from .fates import Fate, fates, own_outlook
+from .fates import Unanswered, fates, own_outlook
 from .lines import NAMES_MAX, lines_of, several
 from .outlook import Outlook, shows
 from .outside import UNSEEN
@@ -70,7 +70,7 @@ class _Story:
         self.answer = answer_of(history, model, self.last)
         self.others = [part for part in example.kept if part is not example.last]
 
-    def lines(self, unanswered: Iterable[Fate]) -> list[str]:
+    def lines(self, unanswered: Iterable[Unanswered]) -> list[str]:
         """The operations; of many that only wrote what was read, the last few."""
         sources = self.example.sources
         folded = {part.operation.invocation for part in sources[:-NAMES_MAX] if len(sources) > SOURCES_MAX}
@@ -81,7 +81,7 @@ class _Story:
             told, self.model, {each.part.operation.invocation: self.fate(each) for each in unanswered}
         )
 
-    def fate(self, fate: Fate) -> str:
+    def fate(self, fate: Unanswered) -> str:
         """What an operation that nobody answered must have done, or may have."""
         outlook, usual = fate.outlook, acknowledgements(self.model).get(fate.part.operation.action, MISSING)
         answers = [] if outlook is None else _named(each.value for each in outlook.answers)
