@@ -34,6 +34,7 @@ nav:
   - How to:
       - files.md
       - jepsen.md
+      - models.md
       - following.md
       - client.md
       - node.md

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import UpheldError, UsageError
 from .face import Face
+from .models import blamed, known_model
 from .options import (
     ConsistencyOption,
     ExcerptOption,
     ModelOption,
-    known_model,
     seconds,
     size,
 )
@@ -65,7 +65,7 @@ def check(
         outside="anything" if excerpt else reading.outside,
         frontier=consistency is not None or model is None,
     )
-    session = _Session(face, reading, question)
+    session = _Session(face, reading, question, ["--model", model] if model and ":" in model else [])
     if follow:
         session.follow(histories)
         return session.end()
@@ -83,6 +83,7 @@ class _Session:
     face: Face
     reading: Reading
     question: Question
+    own_model: Sequence[str]
     judged: list[dict[str, Any]] = field(default_factory=list)
     errors: list[dict[str, Any]] = field(default_factory=list)
     interrupted: bool = False
@@ -112,7 +113,8 @@ class _Session:
         from ..checkers.assess import assess
 
         try:
-            answer = assess(self.reading.read(path), self.question)
+            with blamed(self.question.model):
+                answer = assess(self.reading.read(path), self.question)
             told = {**answer.told(), "jepsen": self._jepsen(path)}
         except UpheldError as error:
             self.refuse(path, error)
@@ -131,7 +133,7 @@ class _Session:
 
         if len(paths) != 1:
             raise UsageError("--follow reads one file; start a command for each")
-        with self.face.progress(f"following {paths[0]}") as line:
+        with self.face.progress(f"following {paths[0]}") as line, blamed(self.question.model):
             verdict, self.interrupted = followed(paths[0], self.reading.options(), self.question, line)
         told = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
         self.judged.append({"path": paths[0], **told})
@@ -166,7 +168,7 @@ class _Session:
         if self.many and {"refuted", "undecided"} & set(words):
             self.face.show(lambda: StyledLine(("`upheld check` with one of them tells more", "")))
         elif words == ["refuted"] and self.judged[0]["path"] != "-":
-            drawn = shlex.join(["upheld", "show", self.judged[0]["path"]])
+            drawn = shlex.join(["upheld", "show", self.judged[0]["path"], *self.own_model])
             self.face.show(lambda: whole(f"see more: `{drawn}` draws it", "dim"))
         self.face.tell({"verdict": worst(words), "histories": self.judged, "errors": self.errors})
         statuses = [status_of(word) for word in words]

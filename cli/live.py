@@ -77,8 +77,8 @@ def live(
     They run on loopback, each in a folder of its own, and end when this command does. What they print, the plan and the
     history are kept in the store.
     """
+    from ..harness.modules import fetch, model_of
     from ..harness.servers.drawing import fault_names
-    from ..harness.threads.preparation import fetch, model_of
 
     model_of(model)  # before anything is started
     asked = {
@@ -124,11 +124,10 @@ def _run(
 ) -> tuple[Verdict, Path]:
     """The verdict of that work on a new cluster, and the folder of the run."""
     from ..harness.campaigns.store import Store
-    from ..harness.modules import as_typed
+    from ..harness.modules import as_typed, fetch
     from ..harness.servers.cluster import REFUSED
     from ..harness.servers.plans import SYSTEM
     from ..harness.servers.starting import cluster
-    from ..harness.threads.preparation import fetch
 
     ask, definite = fetch(options.client), {name: fetch(name) for name in options.definite or ()}
     for name, kind in definite.items():

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
 from ..histories.errors import UsageError
-from .face import one_of
 from .parameters import Option
 
 if TYPE_CHECKING:
@@ -36,7 +35,7 @@ StoreOption = Annotated[Path, Option("--store", envvar="UPHELD_STORE", metavar="
 ModelOption = Annotated[
     str | None,
     Option(
-        "--model", metavar="M", autocompletion=named("models"), help="What a history is about; `upheld list models`."
+        "--model", metavar="M", autocompletion=named("models"), help="`upheld list models`, or your own file.py:Model."
     ),
 ]
 ConsistencyOption = Annotated[
@@ -59,17 +58,6 @@ STORE: Final = Path("runs")
 _UNITS: Final = {"": 1.0, "s": 1.0, "m": 60.0, "h": 3600.0}
 _TIMES_NS: Final = {"ns": 1, "us": 1_000, "ms": 1_000_000, "s": 1_000_000_000, "m": 60_000_000_000}
 _SIZES: Final = {"M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
-
-
-def known_model(name: str | None) -> str | None:
-    """The name of a shipped model.
-
-    Raises:
-        UsageError: there is none of that name.
-    """
-    from ..specs.objects.registry import MODELS
-
-    return None if name is None else one_of("--model", name, tuple(MODELS))
 
 
 def seconds(text: str | None, option: str) -> float | None:

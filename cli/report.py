@@ -6,12 +6,12 @@ from pathlib import Path
 from typing import Annotated
 
 from .face import Face
+from .models import blamed, known_model
 from .options import (
     STORE,
     ConsistencyOption,
     ModelOption,
     StoreOption,
-    known_model,
 )
 from .parameters import Argument, Option
 from .reading import Reading
@@ -52,7 +52,7 @@ def report(
         outside=reading.outside,
         consistency=consistency,
     )
-    with face.progress("writing the report") as line:
+    with face.progress("writing the report") as line, blamed(question.model):
         exhibits = []
         for subject in subjects:
             line.told = f"looking at {subject}"

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
 from .face import Face
+from .models import blamed, known_model
 from .options import (
     STORE,
     ModelOption,
     StoreOption,
-    known_model,
     seconds,
     times,
 )
@@ -61,7 +61,7 @@ def show(
         outside=reading.outside,
         timeout_s=seconds(timeout, "--timeout"),
     )
-    with face.progress(f"looking at {subject}"):
+    with face.progress(f"looking at {subject}"), blamed(question.model):
         exhibit = find(subject, store, reading, question)
     view = View(
         processes=tuple(process or ()),

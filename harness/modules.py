@@ -8,8 +8,11 @@ import sys
 from hashlib import blake2b
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 
 from ..histories.errors import UsageError
+from ..specs.model import Model
+from ..specs.objects import model_named
 
 
 def origin_of_file(name: str) -> str:
@@ -38,6 +41,49 @@ def import_plugin(origin: str) -> ModuleType:
         raise
     except Exception as error:  # a module may raise anything
         raise UsageError(f"{as_typed(origin)}: cannot be imported: {type(error).__name__}: {error}") from error
+
+
+def fetch(source: str) -> Any:
+    """What a source names.
+
+    Raises:
+        UsageError: it is no source, its module cannot be imported, or has nothing of that name.
+    """
+    origin, colon, name = source.rpartition(":")
+    if not (origin and colon and name):
+        raise UsageError(f"{source!r} names no class or function; say which, as in file.py:Name or module:Name")
+    origin = origin_of_file(origin) or origin
+    if not is_module(origin):
+        raise UsageError(f"{source}: there is no module {origin}")
+    found: Any = import_plugin(origin)
+    for part in name.split("."):
+        if not hasattr(found, part):
+            own = [each for each, value in vars(found).items() if getattr(value, "__module__", None) == found.__name__]
+            raise UsageError(f"{as_typed(origin)} has no {name!r}; it has {', '.join(own) or 'nothing of its own'}")
+        found = getattr(found, part)
+    return found
+
+
+def model_of(model: Model[Any] | str) -> Model[Any]:
+    """The model itself, the shipped one of that name, or that of `file.py:Model`.
+
+    Raises:
+        UsageError: there is none of that name, or what has it is no model.
+    """
+    if not isinstance(model, str):
+        return model
+    if ":" not in model:
+        return model_named(model)
+    found = fetch(model)
+    try:
+        made: Model[Any] = found() if isinstance(found, type) else found
+    except Exception as error:  # it may raise anything
+        raise UsageError(f"{model} cannot be made without arguments: {type(error).__name__}: {error}") from error
+    if lacking := [name for name in ("actions", "initial", "step") if not hasattr(made, name)]:
+        raise UsageError(
+            f"{model} is no model, since it has no `{lacking[0]}`; a model has `actions`, `initial` and `step`"
+        )
+    return made
 
 
 def as_typed(path: Path | str) -> str:

@@ -9,6 +9,7 @@ from typing import Any
 import numpy as np
 
 from ...histories.history import History
+from ...histories.pairing import operations
 from ...histories.values import identity, to_json
 from ...specs.model import Model, model_name
 from ..reads_from.reading import assumed, why_nothing_is_proven
@@ -103,8 +104,8 @@ class Judgement:
             if each.stuck is not None
         )
         shard = self.case.shards[at]
-        begun = int(shard.invocation[stuck])
-        operation = next(each for each in self.history.operations if each.invocation == begun)
+        columns, pairing = self.history.columns, self.history.pairing
+        (operation,) = operations(columns, pairing.take(columns.index[pairing.invocation] == shard.invocation[stuck]))
         where = f" of {to_json(shard.name)}" if len(self.case.shards) > 1 else ""
         steps = self.found[at].steps
         limit = "steps" if steps >= budget(shard, steps_max) else "memory"

@@ -20,8 +20,8 @@ from ...histories.open_operation import describe
 from ...impl.node import Dice
 from ...specs.model import Call, Model, model_name
 from ...specs.objects import MODELS
+from ..modules import model_of
 from ..plan import Fault, Phases, Plan, read_plan, write_plan
-from ..threads.preparation import model_of
 from ..threads.subject import Subject
 from .clients import in_background, takes_server
 from .drawing import NAMED, draw_faults, draw_operations, fault_names

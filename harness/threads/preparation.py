@@ -12,8 +12,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...specs.model import Model, model_name
-from ...specs.objects import MODELS, model_named
-from ..modules import as_typed, import_plugin, is_module, origin_of_file
+from ..modules import fetch, model_of
 from .execution import described
 from .locks import disguised, visibly
 from .plan import StressPlan
@@ -82,38 +81,6 @@ def _made(make: Callable[[], Any], points: Points) -> Any:
     if not things:
         raise UsageError(f"the object cannot be made: {'; '.join(each.words for each in scheduler.stuck)}")
     return things[0]
-
-
-def model_of(model: Model[Any] | str) -> Model[Any]:
-    """The model itself, the shipped one of that name, or that of `file.py:Model`."""
-    if not isinstance(model, str):
-        return model
-    if model in MODELS or ":" not in model:
-        return model_named(model)
-    found: Any = fetch(model)
-    made: Model[Any] = found() if isinstance(found, type) else found
-    return made
-
-
-def fetch(source: str) -> Any:
-    """What a source names.
-
-    Raises:
-        UsageError: it is no source, its module cannot be imported, or has nothing of that name.
-    """
-    origin, colon, name = source.rpartition(":")
-    if not (origin and colon and name):
-        raise UsageError(f"{source!r} names no class or function; say which, as in file.py:Name or module:Name")
-    origin = origin_of_file(origin) or origin
-    if not is_module(origin):
-        raise UsageError(f"{source}: there is no module {origin}")
-    found: Any = import_plugin(origin)
-    for part in name.split("."):
-        if not hasattr(found, part):
-            own = [each for each, value in vars(found).items() if getattr(value, "__module__", None) == found.__name__]
-            raise UsageError(f"{as_typed(origin)} has no {name!r}; it has {', '.join(own) or 'nothing of its own'}")
-        found = getattr(found, part)
-    return found
 
 
 def source_of(thing: Any) -> str:
