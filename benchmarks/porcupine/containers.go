@@ -34,6 +34,10 @@ func with(held string, integer int) string {
 	return held[:at] + element(integer) + held[at:]
 }
 
+func behind(held string, integer int) string {
+	return held + element(integer)
+}
+
 // take takes or shows the element at a place.
 func take(held string, at int, asked *call, heard *told) (bool, string) {
 	if held == "" {
@@ -69,17 +73,17 @@ func priorityQueue(held string, asked *call, heard *told) (bool, string) {
 	return take(held, 0, asked, heard)
 }
 
-// bag has several next states where nobody heard what was taken.
-func bag(told) porcupine.Model {
+// reaching is a container in which a take gets one of so many elements. It has several next states where nobody heard which.
+func reaching(reach int, add func(string, int) string) porcupine.Model {
 	some := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{""} },
 		Step: func(state, input, output any) (next []any) {
 			held, asked := state.(string), input.(*call)
 			heard, _ := output.(*told)
 			if asked.action == "enqueue" {
-				return []any{with(held, asked.integer)}
+				return []any{add(held, asked.integer)}
 			}
-			for at := 0; at < max(len(held), 1); at += 4 {
+			for at := 0; at < max(len(held), 1) && at/4 < reach; at += 4 {
 				if fits, after := take(held, at, asked, heard); fits {
 					next = append(next, after)
 				}

@@ -34,7 +34,8 @@ from upheld.specs.generation import Order, generate
 from upheld.specs.generation.planting import SCENES
 
 HERE = Path(__file__).parent
-SIZES = {"bounded-queue": 4, "blocking-queue": 4, "semaphore": 3}
+SIZES = {"bounded-queue": 4, "blocking-queue": 4, "relaxed-queue": 3, "semaphore": 3, "lru-cache": 4}
+KEYS = {"lru-cache": 8}
 DECIDED = {"upheld", "refuted"}
 MEMORY = 8 << 30
 NOISE = 0.02
@@ -107,12 +108,14 @@ def entries(options: argparse.Namespace) -> Iterator[Entry]:
 def generated(folder: Path, model: str, operations: int, clients: int, pending: float, verdict: str) -> Entry:
     """A history made to order."""
     scenes = (each for each in ("stale-read", "out-of-order", *SCENES[model]) if each in SCENES[model])
+    if model == "relaxed-queue":  # it may well be out of order
+        scenes = iter(SCENES[model])
     anomaly = next(scenes) if verdict == "refuted" else ""
     path = folder / f"{model}-{operations}-{clients}-{pending:g}{'-wrong' if anomaly else ''}.jsonl"
     if not path.exists():
         asked = {"operations": operations, "processes": clients, "pending": pending, "size": SIZES.get(model)}
         with (folder / "part").open("wb") as file:
-            file.writelines(generate(Order(model=model, anomaly=anomaly, **asked)))
+            file.writelines(generate(Order(model=model, anomaly=anomaly, keys=KEYS.get(model), **asked)))
         (folder / "part").rename(path)
     return Entry(path, model, verdict)
 
