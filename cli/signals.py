@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -38,7 +38,7 @@ def stopped_by_signals() -> Iterator[Stopped]:
         heeded = []
 
     def stop(number: int, _frame: FrameType | None) -> None:
-        now = time.monotonic()
+        now = os.times().elapsed  # a node may be at work, and then the clocks of `time` are fenced
         if now - stopped.at >= SAME_S:
             stopped.by, stopped.at = signal.Signals(number), now
             raise KeyboardInterrupt

@@ -65,6 +65,14 @@ def test_a_signal_leaves_no_half_of_a_file(start: Callable[..., Any], tmp_path: 
     assert list(tmp_path.iterdir()) == []
 
 
+def test_a_signal_that_comes_while_a_node_is_at_work_is_not_taken_for_its_look_at_a_clock(upheld, monkeypatch) -> None:
+    monkeypatch.setattr(
+        "upheld.impl.consensus.raft.stable.Stable.on_start", lambda *_: signal.raise_signal(signal.SIGTERM)
+    )
+    result = upheld("run", "raft-kv", "--runs", 1, "--jobs", 1)
+    assert result.status == 128 + signal.SIGTERM
+
+
 def children(process: int) -> list[int]:
     return [int(child) for child in Path(f"/proc/{process}/task/{process}/children").read_text().split()]
 
