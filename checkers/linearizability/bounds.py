@@ -70,7 +70,7 @@ class OutOfBounds(NamedTuple):
         )
         perhaps = f"at most {self.helping}" if self.helping else "nothing"
         story = (opening, *lines_of([*told.values()], model), f"In between, {certainly}{perhaps} can have been {helps}")
-        return Anomaly("not-linearizable", story, tuple(told.values()), history.only(told.values()))
+        return Anomaly("not-linearizable", story, tuple(told.values()), history.pinned().only(told.values()))
 
 
 def out_of_bounds(case: Prepared) -> OutOfBounds | None:

@@ -226,10 +226,10 @@ class _Story:
 
 
 def _because(outlook: Outlook) -> str:
-    """What the object holds, where that is soon told; words that all reasons begin or end with are said once."""
+    """What the object holds, where no answer shows it; words that all reasons begin or end with are said once."""
     told = dict.fromkeys((*outlook.reasons, *(each.why for each in outlook.answers)))
     reasons = [each.split(" ") for each in told if isinstance(each, str)]
-    if not 0 < len(reasons) <= NAMES_MAX:
+    if not 0 < len(reasons) <= NAMES_MAX or any(shows(each.value) for each in outlook.answers):
         return ""
     opening = _common([each[:-1] for each in reasons])
     closing = _common([each[: len(opening) : -1] for each in reasons])[::-1]
