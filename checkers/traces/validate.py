@@ -6,6 +6,7 @@ logs are tried first, as few as possible. The log is rejected where nothing lead
 
 from __future__ import annotations
 
+import gc
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
@@ -160,11 +161,19 @@ def begun(mapping: LogMap) -> Validator:
 
 
 def validate(mapping: LogMap, events: Iterable[Event]) -> Validator:
-    """Follow a log to its end, or to where it can be followed no further."""
-    validator = begun(mapping)
-    for event in events:
-        if not validator.follow(event):
-            break
+    """Follow a log to its end, or to where it can be followed no further.
+
+    No garbage is looked for meanwhile: each search would go through the whole trail, which only grows.
+    """
+    validator, was_collecting = begun(mapping), gc.isenabled()
+    gc.disable()
+    try:
+        for event in events:
+            if not validator.follow(event):
+                break
+    finally:
+        if was_collecting:
+            gc.enable()
     return validator
 
 
