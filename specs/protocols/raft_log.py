@@ -35,9 +35,9 @@ class RaftLog(Replication):
         return all(node.term in self.terms and node.log.length in self.indices for node in state.nodes)
 
     def outline(self, state: State) -> Hashable:
-        """Which kinds of node there are: by role, vote and membership, and how term and log stand to the latest."""
+        """Which kinds of node there are: by role, vote and membership, and how term and log stand to the latest; and its rivals."""
         latest, committed = len(state.terms) - 1, state.committed
-        return frozenset(
+        kinds = frozenset(
             (
                 node.role,
                 node.voted_for is None,
@@ -49,6 +49,7 @@ class RaftLog(Replication):
             )
             for number, node in enumerate(state.nodes)
         )
+        return kinds, min(len(state.terms[latest].candidates), 2)
 
     @action("nodes", "nodes")
     def change(self, state: State, number: int, other: int) -> State | None:
