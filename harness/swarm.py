@@ -6,8 +6,8 @@ combinations do occur (Groce et al., Swarm Testing, ISSTA 2012).
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, Final, Literal, TypeAlias
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Final, Literal
 
 from msgspec.structs import replace
 
@@ -16,7 +16,7 @@ from ..impl.node import MS, SECOND
 from .faults import kinds_of
 from .faults.drawing import draw_faults
 from .faults.storm import Bounds, Storm
-from .plan import Delay, Disk, Link, Phases, Plan, PlannedOperation
+from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, Luck, delays, stream
 from .system import Budget, Stage, System, Variant, Workload
 
@@ -28,12 +28,6 @@ DELAY_MAX_NS: Final = SECOND // 2
 """No link takes longer, when no fault delays its messages; the bounds of claims are made of it."""
 
 SIZE_WEIGHTS: Final[Mapping[int, int]] = {1: 1, 2: 1, 3: 7, 4: 2, 5: 4, 6: 1, 7: 1}
-
-PARTS: Final = ("cluster", "settings", "faults", "operations")
-"""What a plan is drawn in, each from luck of its own."""
-
-Inherited: TypeAlias = Mapping[str, int]
-"""For some of these parts, the seed that it is drawn from."""
 
 
 def generate_plan(
@@ -48,7 +42,7 @@ def generate_plan(
     beyond_budget: bool = False,
     claims: Sequence[str] = (),
     settings: Mapping[str, Any] | None = None,
-    inherited: Inherited | None = None,
+    faults_of: Callable[[Storm], tuple[Fault, ...]] = draw_faults,
 ) -> Plan:
     """The plan of this seed; the same for the same arguments, everywhere.
 
@@ -63,7 +57,7 @@ def generate_plan(
         beyond_budget: whether faults may leave the budget.
         claims: what a replay is to check.
         settings: parameters of the system in place of its own and of drawn ones.
-        inherited: the parts that it has from the plans of other seeds.
+        faults_of: draws the faults.
 
     Raises:
         UsageError: there is no such variant, mutant, workload, profile or size.
@@ -73,10 +67,9 @@ def generate_plan(
         raise no_such("workload", workload, built.workloads, of=f"{system.name} {variant}")
     if nodes is not None and nodes < 1:
         raise UsageError(f"a plan of {nodes} nodes; there must be one at least")
-    seeds = {**dict.fromkeys(PARTS, seed), **(inherited or {})}
-    draw = Luck(stream(seeds["cluster"], "swarm", "cluster"))
+    draw = Luck(stream(seed, "swarm", "cluster"))
     size = nodes or draw.weighted({size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes})
-    settings = {**built.settings, **_scaled(built, seeds["settings"]), **(settings or {})}
+    settings = {**built.settings, **_scaled(built, seed), **(settings or {})}
     delay = _delay(draw)
     timeout_ns = _client_timeout(draw, settings, delay)
     phases = _phases(draw, settings, timeout_ns)
@@ -93,7 +86,7 @@ def generate_plan(
         intensity=draw.logarithmic(40, 150) // clients,
     )
     storm = Storm(
-        Luck(stream(seeds["faults"], "swarm", "faults")),
+        Luck(stream(seed, "swarm", "faults")),
         kinds_within(system.budget, built, profile, beyond_budget=beyond_budget),
         _bounds(system.budget, built, size, beyond_budget=beyond_budget),
         names=names,
@@ -101,9 +94,9 @@ def generate_plan(
         heal_ns=phases.heal_ns,
         timeout_ns=timeout_ns,
     )
-    faults = draw_faults(storm)
+    faults = faults_of(storm)
     forsaken = storm.forsaken() if system.budget.forsaken and "crash" in storm.kinds else ()
-    operations = _operations(built.workloads[workload], stage, seeds["operations"], pinned=system.clients_pinned)
+    operations = _operations(built.workloads[workload], stage, seed, pinned=system.clients_pinned)
     return Plan(
         system=system.name,
         variant=variant,
@@ -113,13 +106,13 @@ def generate_plan(
         profile=profile,
         seed=seed,
         nodes=size,
-        front=_front(built, seeds["cluster"]),
+        front=_front(built, seed),
         client_timeout_ns=timeout_ns,
         settings=settings,
         operations=_without(storm.gone, operations, stage, pinned=system.clients_pinned),
         faults=faults,
         forsaken=forsaken,
-        links={"*": _link(Luck(stream(seeds["cluster"], "swarm", "links")), delay)},
+        links={"*": _link(Luck(stream(seed, "swarm", "links")), delay)},
         disks={"*": Disk(sync_ns=draw.logarithmic(20, 5_000) * 1_000)},
         phases=phases,
     )

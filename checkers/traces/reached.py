@@ -5,11 +5,11 @@ Terms and logs grow without end, so that nearly every state of a long run is new
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Iterable
+from collections import Counter
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import lru_cache
-from itertools import chain
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -23,7 +23,26 @@ from .validate import begun, validate, witness
 NEAR: Final = 5_000
 """So many states are near the first one."""
 
+PLACE: Final = "place in the log"
+"""A field that events are given here, since a map may join them and leave some out."""
+
 _told: Final = lru_cache(maxsize=1 << 12)(told)
+
+
+class Arrival(NamedTuple):
+    """A log has come to a state.
+
+    Attributes:
+        state: its outline, as text, which is the same in every process.
+        step: the name of the action that led there; "" for the first state.
+        place: of the event that stands for that step, from 0; None where there is none.
+        times: how often such a step led to such a state.
+    """
+
+    state: str
+    step: str
+    place: int | None
+    times: int
 
 
 class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
@@ -43,19 +62,28 @@ class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
     nearest: tuple[str, ...] | None
 
 
-def came_through(mapping: LogMap, events: Iterable[Event]) -> frozenset[str]:
-    """The outlines of the states of a log, as far as it can be followed; as text, which is the same in every process."""
-    logs = [run[""] for run in runs_in(mapping, {"": events}).values()] if hasattr(mapping, "run_of") else [events]
-    found = set()
+def came_through(mapping: LogMap, events: Iterable[Event]) -> list[Arrival]:
+    """The first time that each kind of step led to each kind of state, as far as a log can be followed."""
+    placed = ({**event, PLACE: place} for place, event in enumerate(events))
+    logs = [run[""] for run in runs_in(mapping, {"": placed}).values()] if hasattr(mapping, "run_of") else [placed]
+    found: dict[tuple[Hashable, str], int | None] = {}
+    times: Counter[tuple[Hashable, str]] = Counter()
     for log in logs:
-        followed = validate(*opened(mapping, log))
-        outline = _outline_of(followed.mapping.protocol)
-        (state,) = begun(followed.mapping).states
-        found.add(outline(state))
-        for step in chain.from_iterable(witness(next(iter(followed.states.values())))):
+        for outline, step, place in _arrivals(*opened(mapping, log)):
+            found.setdefault((outline, step), place)
+            times[outline, step] += 1
+    return [Arrival(_told(outline), step, place, times[outline, step]) for (outline, step), place in found.items()]
+
+
+def _arrivals(mapping: LogMap, events: Iterable[Event]) -> Iterator[tuple[Hashable, str, int | None]]:
+    read = list(events)
+    followed, outline = validate(mapping, read), _outline_of(mapping.protocol)
+    (state,) = begun(mapping).states
+    yield outline(state), "", None
+    for event, steps in zip(read, witness(next(iter(followed.states.values()))), strict=False):
+        for step in steps:
             state = followed.taken(state, (step,))
-            found.add(outline(state))
-    return frozenset(map(_told, found))
+            yield outline(state), step.action, event.get(PLACE)
 
 
 def states_reached(protocol: Any, reached: Collection[str]) -> StatesReached:

@@ -13,9 +13,10 @@ from functools import partial
 from typing import Final, Literal
 
 from .engines import Done, Job
-from .guide import Guide
+from .guide import UNGUIDED, Guide
 from .minimising import Minimal
 from .run_group import Judged, RunGroup, RunResult
+from .variation import Variation
 
 ROUND_MIN: Final = 8
 ROUND_MAX: Final = 64
@@ -130,7 +131,7 @@ class Campaign:
         self._kinds = () if until == "failed" else group.kinds
         self._shown = {each.claim for each in group.properties if each.is_sometimes}
         self._early: dict[int, Done] = {}
-        self._sent, self._first = 0, first
+        self._sent, self._first = 0, min(first, UNGUIDED) if group.is_guided else first
 
     @property
     def open_claims(self) -> tuple[str, ...]:
@@ -169,9 +170,8 @@ class Campaign:
         size = min(ROUND_MAX, max(ROUND_MIN, self._sent)) if self._sent else self._first
         seeds = self.seeds[self._sent : self._sent + size]
         self._sent += len(seeds)
-        if self.group.is_guided:
-            varied = self.group.varied
-            self.group = replace(self.group, varied={**varied, **self.guide.varied(seeds, varied)})
+        if self.group.is_guided and self.group.kinds:
+            self.group = replace(self.group, varied=self._failed_variations() | self.guide.varied(seeds))
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
     def take(self, done: Done) -> Iterator[tuple[str, str]]:
@@ -186,10 +186,16 @@ class Campaign:
             yield from self._count(due.seed, due.result or RunResult(lacking=due.lost), due.lost)
             self.is_over = self.taken == len(self.seeds) or self._is_content()
 
+    def _failed_variations(self) -> dict[int, Variation]:
+        """Those that may have to be run again."""
+        failed = {seed for tally in self.tallies.values() for seed in tally.failures.values()}
+        return {seed: variation for seed, variation in self.group.varied.items() if seed in failed}
+
     def _count(self, seed: int, result: RunResult, lost: str) -> Iterator[tuple[str, str]]:
         self.first_digest = self.first_digest or result.digest
         self.fired.update(result.fired)
-        self.guide.take(seed, result.states)
+        if result.course:
+            self.guide.take(result.course)
         self.findings.update(result.findings)
         self.unproven.update([result.lacking] if result.lacking else [])
         for claim in self.open_claims:

@@ -1,16 +1,42 @@
-"""Which plans are worth varying: those whose runs came through states of the specification that few others did."""
+"""Which runs are worth varying, and from when on: where a rare kind of step led to a rare state of the specification."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
-from typing import Final
+from collections.abc import Sequence
+from math import isqrt
+from typing import Final, NamedTuple
 
+from ..faults.aiming import Moment
+from ..plan import Fault
 from ..randomness import Luck, stream
-from ..swarm import PARTS, Inherited
+from .course import Course
+from .variation import Variation
 
-ALONE: Final = 1 << 20
-"""What a state is worth that one run alone came through; runs share it. Whole numbers add up alike in any order."""
+UNGUIDED: Final = 4
+"""How many runs are made before the first one is varied."""
+
+FRESH_AT_FIRST: Final = 4
+FRESH: Final = 2
+"""One in so many plans is no variation, in the first round that has any and later. Only these bring other clusters, settings
+and operations, and find what aimed faults do not."""
+
+WHOLE: Final = 1 << 40
+"""What weights are parts of. They are whole numbers, so that choices are the same on any machine."""
+
+
+class Prefix(NamedTuple):
+    """A run up to where it came to a state.
+
+    Attributes:
+        ease: more where the cluster is small, few faults came before, and much of the storm is left.
+        seed, kept, moment: as in a `Variation`.
+    """
+
+    ease: int
+    seed: int
+    kept: tuple[tuple[int, Fault], ...]
+    moment: Moment
 
 
 class Guide:
@@ -22,22 +48,43 @@ class Guide:
 
     def __init__(self) -> None:
         self.visits: Counter[str] = Counter()
-        self._found: dict[int, list[str]] = {}
+        self._prefixes: dict[str, dict[str, Prefix]] = {}
+        self._steps: Counter[str] = Counter()
         self._varied: Counter[int] = Counter()
 
-    def take(self, seed: int, states: Sequence[str]) -> None:
-        """Count the states of a run, and remember those that it was the first to reach."""
-        if new := [state for state in states if state not in self.visits]:
-            self._found[seed] = new
-        self.visits.update(states)
+    def take(self, course: Course) -> None:
+        """Count the states of a run, and remember for each kind of step the easiest prefix that led to each."""
+        self.visits.update(course.states)
+        self._steps.update(course.steps)
+        for transition in course.transitions:
+            prefix, prefixes = _prefix(course, transition.moment), self._prefixes.setdefault(transition.step, {})
+            if transition.state not in prefixes or prefix.ease > prefixes[transition.state].ease:
+                prefixes[transition.state] = prefix
 
-    def varied(self, seeds: Sequence[int], earlier: Mapping[int, Inherited]) -> dict[int, Inherited]:
-        """For every other one of these seeds, what it inherits: the plan of a run that found states, but for one part."""
-        worth = {seed: sum(ALONE // self.visits[state] for state in new) for seed, new in self._found.items()}
-        found: dict[int, Inherited] = {}
-        for seed in seeds[::2] if worth else ():
-            parent = max(worth, key=lambda each: worth[each] // (1 + self._varied[each]))
-            self._varied[parent] += 1
-            anew = Luck(stream(seed, "guide")).choice([part for part in PARTS if part != "cluster"])
-            found[seed] = {part: earlier.get(parent, {}).get(part, parent) for part in PARTS if part != anew}
-        return found
+    def varied(self, seeds: Sequence[int]) -> dict[int, Variation]:
+        """The variations that take the place of some of the seeds of a round."""
+        fresh = FRESH if self._varied else FRESH_AT_FIRST
+        return {seed: self._variation(seed) for place, seed in enumerate(seeds, 1) if self._prefixes and place % fresh}
+
+    def _variation(self, seed: int) -> Variation:
+        draw = Luck(stream(seed, "guide"))
+        step = draw.weighted({step: self._worth_of_step(step) for step in self._prefixes})
+        prefixes = self._prefixes[step]
+        state = draw.weighted({state: self._worth_of_state(state, prefix) for state, prefix in prefixes.items()})
+        _, parent, kept, moment = prefixes[state]
+        self._varied[parent] += 1
+        return Variation(seed=parent, kept=kept, moment=moment, luck=seed)
+
+    def _worth_of_step(self, step: str) -> int:
+        """More for one that is seldom taken, unless it is hard to come to."""
+        return 1 + max(prefix.ease for prefix in self._prefixes[step].values()) // isqrt(self._steps[step])
+
+    def _worth_of_state(self, state: str, prefix: Prefix) -> int:
+        """More for one that few runs came through, after an easy prefix, in a plan that was seldom varied."""
+        return 1 + prefix.ease**2 // (self.visits[state] * (1 + self._varied[prefix.seed]))
+
+
+def _prefix(course: Course, moment: Moment) -> Prefix:
+    kept = tuple(each for each in course.faults if each[0] <= moment.at_ns)
+    left = WHOLE * (course.heal_ns - moment.at_ns) // course.heal_ns
+    return Prefix(left // (max(3, course.nodes) ** 2 * (1 + len(kept))), course.seed, kept, moment)

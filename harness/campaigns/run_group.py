@@ -13,15 +13,18 @@ from typing import Any, TypeAlias
 import msgspec
 from msgspec.structs import replace
 
+from ...checkers.traces.reached import Arrival
 from ...checkers.verdict import Judge, Refuted, Undecided, Verdict, word
 from ...histories.evidence import Evidence
 from ..experiment import EXPERIMENT, experiment_plan
 from ..plan import Fences, Plan
 from ..shrinking.edits import prolonged, without_kinds
 from ..simulator.run import Run, run_plan
-from ..swarm import Inherited, generate_plan, kinds_within
+from ..swarm import generate_plan, kinds_within
 from ..system import System
+from .course import Course, course_of
 from .store import Store
+from .variation import Variation
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -79,7 +82,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         fired: by kind of fault.
         lacking: why the run proves nothing; "" when it may.
         findings: exceptions in handlers.
-        states: of the specification, that it came through; none where nobody looks.
+        course: how it went through the specification; None where nobody looks.
     """
 
     digest: str = ""
@@ -88,7 +91,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     fired: dict[str, int] = {}
     lacking: str = ""
     findings: tuple[str, ...] = ()
-    states: tuple[str, ...] = ()
+    course: Course | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -103,9 +106,9 @@ class RunGroup:
         variant, mutants, workload, profile, nodes, beyond_budget, fences, settings: how its runs are made.
         kept: plans of failures that were kept, which it runs in place of those of seeds.
         store: where histories in progress are written; None writes none.
-        states: tells which states of the specification a run came through; None: nobody looks.
+        states: tells which states of the specification a run came through, and at which notes; None: nobody looks.
         is_guided: whether plans that reach new ones are varied further.
-        varied: the seeds whose plans are such variations, with what each inherits.
+        varied: the seeds whose plans are such variations.
     """
 
     system: System
@@ -122,9 +125,9 @@ class RunGroup:
     settings: tuple[tuple[str, Any], ...] = ()
     kept: tuple[Plan, ...] = ()
     store: Path | None = None
-    states: Callable[[Evidence], frozenset[str]] | None = None
+    states: Callable[[Evidence], Sequence[Arrival]] | None = None
     is_guided: bool = False
-    varied: Mapping[int, Inherited] = field(default_factory=dict, hash=False)
+    varied: Mapping[int, Variation] = field(default_factory=dict, hash=False)
 
     def __getstate__(self) -> dict[str, Any]:
         """All but what is loaded."""
@@ -168,7 +171,9 @@ class RunGroup:
             plan = experiment_plan(self.system, **about)
         else:
             about |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
-            plan = generate_plan(self.system, nodes=self.nodes, inherited=self.varied.get(seed), **about)
+            if variation := self.varied.get(seed):
+                about |= {"seed": variation.seed, "faults_of": variation.faults}
+            plan = generate_plan(self.system, nodes=self.nodes, **about)
         return replace(plan, fences=self.fences)
 
     def _adopted(self, plan: Plan) -> Plan:
@@ -204,7 +209,7 @@ class RunGroup:
             fired=dict(run.fired),
             lacking=self._lacking(run),
             findings=run.findings,
-            states=tuple(sorted(self.states(run.evidence))) if self.states else (),
+            course=course_of(run, self.states(run.evidence)) if self.states else None,
         )
 
     def _judged(self, asked: Property, run: Run) -> Judged:

@@ -33,6 +33,9 @@ NOTES: Final[Mapping[str, int]] = {
 """What a fault may wait for, notes with their weights: promises and answers are the delicate moments of a protocol. A note
 that a system never makes is waited for in vain."""
 
+STOPPING: Final = frozenset({"crash", "crash-loop", "fsync-error", "disk-full", "read-error"})
+"""The kinds of fault that may keep a node down while they last."""
+
 
 def in_order(names: Iterable[str]) -> tuple[str, ...]:
     """These nodes, in the order of their numbers."""
@@ -62,7 +65,7 @@ class Storm:
         draw: all its luck.
         kinds: of which kinds there may be faults.
         names, clients: of whom it may hit.
-        heal_ns: when it ends.
+        earliest_ns, heal_ns: from when on faults begin, and when it ends.
         tempo_ms: how long faults last, about.
         bounds: how far it may go.
         is_lasting: whether the fault that is being drawn must last: operations must meet with faults for a run to prove
@@ -83,7 +86,7 @@ class Storm:
     ) -> None:
         self.draw, self.kinds, self.bounds = draw, kinds, bounds
         self.names, self.clients, self.heal_ns = names, clients, heal_ns
-        self.is_lasting = False
+        self.earliest_ns, self.is_lasting = 0, False
         self.gone: list[str] = []
         self.tempo_ms = draw.logarithmic(20, 6 * timeout_ns // MS)
         self._down: list[tuple[int, int]] = []
@@ -92,7 +95,7 @@ class Storm:
 
     def begin_ns(self) -> int:
         """Some time before the heal."""
-        return self.draw.between(0, self.heal_ns // MS) * MS
+        return self.earliest_ns + self.draw.between(0, (self.heal_ns - self.earliest_ns) // MS) * MS
 
     def lasts_ns(self) -> int:
         """A third of the tempo of this storm to three times that; what reaches beyond the heal ends there."""
@@ -153,6 +156,20 @@ class Storm:
             return False
         self.gone.append(node)
         return True
+
+    def count(self, fault: Fault, begin_ns: int) -> None:
+        """Count a fault that was drawn in another storm like this one, and began then."""
+        end_ns = self.heal_ns if fault.undo_after_ns is None else begin_ns + fault.undo_after_ns
+        is_gone = fault.fault == "leave" or bool(fault.joins and fault.nodes)
+        if fault.joins:
+            self._newcomers = max(self._newcomers, int(fault.joins[1:]) - len(self.names))
+        if is_gone or fault.fault == "rot":
+            self._spoilt += [node for node in fault.nodes if node not in self._spoilt]
+        if is_gone:
+            self.gone += fault.nodes
+            self._down.append((begin_ns, self.heal_ns))
+        elif fault.fault in STOPPING:
+            self._down += [(begin_ns, end_ns)] * max(1, len(fault.nodes))
 
     def forsaken(self) -> tuple[str, ...]:
         """The nodes that are dead for ever from the heal on: some of those that may still be lost, a minority at most."""

@@ -21,11 +21,15 @@ class Nemesis:
     Args:
         cluster: what they are done to.
         actions: how each kind is done.
+
+    Attributes:
+        began_ns: when faults began, by their places in the plan.
     """
 
     def __init__(self, cluster: Cluster, actions: Mapping[str, Action]) -> None:
         self._cluster, self._kernel, self._actions = cluster, cluster.kernel, actions
         self._healed = False
+        self.began_ns: dict[int, int] = {}
         self._undo: dict[int, tuple[Fault, Undo]] = {}
         for number, fault in enumerate(self._kernel.plan.faults):
             if fault.on is not None:
@@ -50,6 +54,7 @@ class Nemesis:
         hit = self._resolved(fault)
         if hit is None:
             return
+        self.began_ns[number] = self._kernel.now
         self._tell(hit.fault, whom(hit))
         self._kernel.in_force += 1
         self._undo[number] = hit, self._actions[hit.fault](self._cluster, hit)

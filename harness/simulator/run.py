@@ -39,12 +39,13 @@ class World:
 
     Attributes:
         cluster: the nodes.
+        nemesis: the faults.
     """
 
     def __init__(self, kernel: Kernel) -> None:
         self.cluster = Cluster(kernel)
         self._kernel, network = kernel, self.cluster.network
-        self._nemesis = Nemesis(self.cluster, ACTIONS)
+        self.nemesis = Nemesis(self.cluster, ACTIONS)
         for address, factory in kernel.variant.services.items():
             network.join(ServiceLife(network, address, factory))
         front = Front(network) if kernel.plan.front == "one" else None
@@ -63,7 +64,7 @@ class World:
             machine.boot()
         for caller in self._callers:
             caller.plan_next()
-        self._nemesis.prepare()
+        self.nemesis.prepare()
         kernel.at(phases.heal_ns, self._heal)
         kernel.at(phases.quiet_ns, self._phase, "quiet")
         kernel.at(phases.final_ns, self._final)
@@ -75,7 +76,7 @@ class World:
 
     def _heal(self, _: None, __: None) -> None:
         self._phase("heal", None)
-        self._nemesis.heal()
+        self.nemesis.heal()
 
     def _final(self, _: None, __: None) -> None:
         self._phase("final", None)
@@ -106,6 +107,7 @@ class Run:
         order: (time, sequence) of each event of the world, flat; yields the first difference between two runs.
         fired: by kind of fault, how often it changed the fate of a message, a write, a clock reading or a node.
         busy: by action, how many operations completed ok that were invoked while at least one fault was in force.
+        began_ns: when faults began, by their places in the plan; one that never did is left out.
         findings: exceptions in handlers, one line each; such a node has crashed.
         messages: how many messages were sent.
         ended_ns: virtual time at the end.
@@ -118,6 +120,7 @@ class Run:
     order: array[int] = field(repr=False)
     fired: Mapping[str, int]
     busy: Mapping[str, int]
+    began_ns: Mapping[int, int] = field(default_factory=dict)
     findings: tuple[str, ...] = ()
     messages: int = 0
     ended_ns: int = 0
@@ -162,6 +165,7 @@ def run_plan(
         order=kernel.order,
         fired=dict(kernel.fired),
         busy=dict(kernel.busy),
+        began_ns=world.nemesis.began_ns,
         findings=tuple(kernel.findings),
         messages=world.cluster.network.messages,
         ended_ns=kernel.now,

@@ -15,44 +15,62 @@ from upheld.claims.verification import run_system
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.engines import Done
-from upheld.harness.campaigns.guide import Guide
+from upheld.harness.campaigns.guide import UNGUIDED
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.histories.errors import UsageError
 from upheld.specs.maps.two_phase import MAP
 from upheld.specs.protocols.two_phase import TwoPhase
 
+COMMITTED: list[dict[str, Any]] = [
+    {"transaction": "t", "node": "n1", "kind": "enlisted", "participants": ["n2"]},
+    {"transaction": "t", "node": "n2", "kind": "prepared", "vote": "yes"},
+    {"transaction": "t", "node": "n1", "kind": "concluded", "decision": "commit"},
+]
+
 
 def test_the_nearest_state_that_a_log_missed_is_told_by_its_steps() -> None:
-    log = [
-        {"transaction": "t", "node": "n1", "kind": "enlisted", "participants": ["n2"]},
-        {"transaction": "t", "node": "n2", "kind": "prepared", "vote": "yes"},
-        {"transaction": "t", "node": "n1", "kind": "concluded", "decision": "commit"},
-    ]
-    found = states_reached(TwoPhase(managers=1), came_through(MAP, log))
+    found = states_reached(TwoPhase(managers=1), {each.state for each in came_through(MAP, COMMITTED)})
     assert (found.reached, found.near_reached, found.near) == (4, 4, 12)
     assert found.nearest == ("choose_to_abort(0)",)
 
 
-def test_the_run_with_the_rarest_new_states_is_varied_first_and_one_without_any_never() -> None:
-    guide = Guide()
-    for seed, states in enumerate(["ab", "ab", "abc"]):
-        guide.take(seed, list(states))
-    varied = guide.varied(range(8, 12), {})
-    assert {seed: set(parts.values()) for seed, parts in varied.items()} == {8: {2}, 10: {0}}
+def test_a_log_tells_by_which_step_and_at_which_event_it_came_to_each_state() -> None:
+    arrivals = [(each.step, each.place) for each in came_through(MAP, COMMITTED)]
+    assert arrivals == [("", None), ("prepare", 1), ("hear_prepared", 2), ("decide_to_commit", 2)]
 
 
-def test_a_guided_campaign_varies_plans_that_any_process_can_make_again() -> None:
-    registry, options = registry_of(["chat"]), Options(is_guided=True)
-    (plain,) = run_groups([registry.claim("chat.no_duplicates")], registry, options)
-    campaign = Campaign(observed(plain, registry, options), plain.claims, range(4), needed=1, until="failed", first=1)
+def guided(system: str, claim: str, runs: int, *, is_backwards: bool = False) -> list[tuple[RunGroup, int]]:
+    """The seeds whose plans a campaign has varied, each with its group as a worker gets it."""
+    registry, options = registry_of([system]), Options(is_guided=True, nodes=3)
+    (group,) = run_groups([registry.claim(claim)], registry, options)
+    campaign = Campaign(observed(group, registry, options), [claim], range(runs), needed=1, until="failed")
     job = campaign.next_round()
-    assert list(campaign.take(Done(job.key, 0, job.work(0)))) == []
+    for seed in reversed(job.seeds) if is_backwards else job.seeds:
+        assert not list(campaign.take(Done(job.key, seed, job.work(seed))))
     campaign.next_round()
-    group = pickle.loads(pickle.dumps(campaign.group))  # our own
-    parent, child = plain.plan(0), group.plan(1)
-    assert (child.seed, child.nodes, child.phases) == (1, parent.nodes, parent.phases)
-    assert child.faults == parent.faults or child.operations == parent.operations
-    assert group.plan(2) == plain.plan(2)
+    sent = pickle.loads(pickle.dumps(campaign.group))  # our own
+    return [(sent, seed) for seed in sent.varied]
+
+
+def test_a_varied_run_is_its_parent_up_to_the_moment_and_another_one_afterwards() -> None:
+    for group, seed in guided("raft-kv", "raft.election_safety", UNGUIDED + 3):
+        moment = group.varied[seed].moment
+        parent, child = (list(group.run(group.plan(each)).evidence.trace) for each in (group.varied[seed].seed, seed))
+        noted = [at for at, note in enumerate(parent) if (note.node, note.kind) == (moment.node, moment.note)]
+        end = noted[moment.k - 1] + 1
+        assert parent[end - 1].time == moment.at_ns
+        assert child[:end] == parent[:end]
+        assert child[end:] != parent[end:]
+
+
+def test_variations_do_not_depend_on_which_run_was_done_first() -> None:
+    forwards, backwards = (
+        [group.plan(seed) for group, seed in guided("chat", "chat.no_duplicates", 8, is_backwards=is_backwards)]
+        for is_backwards in (False, True)
+    )
+    assert len(forwards) == 3
+    assert forwards == backwards
 
 
 @pytest.mark.parametrize(
