@@ -14,7 +14,7 @@ from ..plan import Fault
 from ..simulator.run import Run
 
 
-class Transition(msgspec.Struct, frozen=True):
+class StepTaken(msgspec.Struct, frozen=True):
     """The first time in a run that a kind of step led to a kind of state."""
 
     step: str
@@ -30,7 +30,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
         faults: those that began, as (when, fault).
         states: all that it came through.
         steps: how often it took each kind.
-        transitions: those that nodes noted before the heal, so that a fault can follow them.
+        taken: those that nodes noted before the heal, so that a fault can follow them.
     """
 
     seed: int
@@ -39,7 +39,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
     faults: tuple[tuple[int, Fault], ...] = ()
     states: tuple[str, ...]
     steps: dict[str, int]
-    transitions: tuple[Transition, ...]
+    taken: tuple[StepTaken, ...]
 
 
 def course_of(run: Run, arrivals: Sequence[Arrival]) -> Course:
@@ -62,7 +62,7 @@ def course_of(run: Run, arrivals: Sequence[Arrival]) -> Course:
         faults=tuple((at_ns, plan.faults[number]) for number, at_ns in sorted(run.began_ns.items())),
         states=tuple(sorted({each.state for each in arrivals})),
         steps=dict(steps),
-        transitions=tuple(
-            Transition(each.step, each.state, moments[each.place]) for each in arrivals if each.place in moments
+        taken=tuple(
+            StepTaken(each.step, each.state, moments[each.place]) for each in arrivals if each.place in moments
         ),
     )

@@ -25,7 +25,7 @@ WHOLE: Final = 1 << 40
 """What weights are parts of. They are whole numbers, so that choices are the same on any machine."""
 
 
-class Prefix(NamedTuple):
+class RunPrefix(NamedTuple):
     """A run up to where it came to a state.
 
     Attributes:
@@ -48,7 +48,7 @@ class Guide:
 
     def __init__(self) -> None:
         self.visits: Counter[str] = Counter()
-        self._prefixes: dict[str, dict[str, Prefix]] = {}
+        self._prefixes: dict[str, dict[str, RunPrefix]] = {}
         self._steps: Counter[str] = Counter()
         self._varied: Counter[int] = Counter()
 
@@ -56,10 +56,10 @@ class Guide:
         """Count the states of a run, and remember for each kind of step the easiest prefix that led to each."""
         self.visits.update(course.states)
         self._steps.update(course.steps)
-        for transition in course.transitions:
-            prefix, prefixes = _prefix(course, transition.moment), self._prefixes.setdefault(transition.step, {})
-            if transition.state not in prefixes or prefix.ease > prefixes[transition.state].ease:
-                prefixes[transition.state] = prefix
+        for each in course.taken:
+            prefix, prefixes = _prefix(course, each.moment), self._prefixes.setdefault(each.step, {})
+            if each.state not in prefixes or prefix.ease > prefixes[each.state].ease:
+                prefixes[each.state] = prefix
 
     def varied(self, seeds: Sequence[int]) -> dict[int, Variation]:
         """The variations that take the place of some of the seeds of a round."""
@@ -79,12 +79,12 @@ class Guide:
         """More for one that is seldom taken, unless it is hard to come to."""
         return 1 + max(prefix.ease for prefix in self._prefixes[step].values()) // isqrt(self._steps[step])
 
-    def _worth_of_state(self, state: str, prefix: Prefix) -> int:
+    def _worth_of_state(self, state: str, prefix: RunPrefix) -> int:
         """More for one that few runs came through, after an easy prefix, in a plan that was seldom varied."""
         return 1 + prefix.ease**2 // (self.visits[state] * (1 + self._varied[prefix.seed]))
 
 
-def _prefix(course: Course, moment: Moment) -> Prefix:
+def _prefix(course: Course, moment: Moment) -> RunPrefix:
     kept = tuple(each for each in course.faults if each[0] <= moment.at_ns)
     left = WHOLE * (course.heal_ns - moment.at_ns) // course.heal_ns
-    return Prefix(left // (max(3, course.nodes) ** 2 * (1 + len(kept))), course.seed, kept, moment)
+    return RunPrefix(left // (max(3, course.nodes) ** 2 * (1 + len(kept))), course.seed, kept, moment)

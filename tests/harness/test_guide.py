@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 import msgspec
 import pytest
 
-from upheld.harness.campaigns.course import Course, Transition
+from upheld.harness.campaigns.course import Course, StepTaken
 from upheld.harness.campaigns.guide import Guide
 from upheld.harness.campaigns.variation import Variation
 from upheld.harness.faults import FAULTS
@@ -26,16 +26,16 @@ LEAD = Moment(at_ns=SECOND, node="n3", note="leads", k=1, k_of_all=1)
 # --- which moments
 
 
-def course(seed: int, *transitions: Transition, faults: int = 0, **steps: int) -> Course:
+def course(seed: int, *taken: StepTaken, faults: int = 0, **steps: int) -> Course:
     """Of a run that had so many faults at its beginning, and took these steps so often, others once."""
     return Course(
         seed=seed,
         nodes=3,
         heal_ns=HEAL_NS,
         faults=((0, Fault(fault="loss", at_ns=0, rate=0.1)),) * faults,
-        states=tuple(each.state for each in transitions),
-        steps={each.step: 1 for each in transitions} | steps,
-        transitions=transitions,
+        states=tuple(each.state for each in taken),
+        steps={each.step: 1 for each in taken} | steps,
+        taken=taken,
     )
 
 
@@ -52,25 +52,25 @@ def test_nothing_is_varied_until_a_run_has_taken_a_step_before_the_heal() -> Non
 
 def test_every_fourth_seed_keeps_its_own_plan_at_first_and_later_every_other_one() -> None:
     guide = Guide()
-    guide.take(course(0, Transition("vote", "a", VOTE)))
+    guide.take(course(0, StepTaken("vote", "a", VOTE)))
     assert list(guide.varied(range(1, 9))) == [1, 2, 3, 5, 6, 7]
     assert list(guide.varied(range(9, 17))) == [9, 11, 13, 15]
 
 
 def test_a_state_that_few_runs_came_through_is_chosen_more_often() -> None:
-    usual = [course(seed, Transition("vote", "usual", VOTE)) for seed in range(50)]
-    parents = Counter(each.seed for each in chosen(*usual, course(50, Transition("vote", "rare", VOTE))).values())
+    usual = [course(seed, StepTaken("vote", "usual", VOTE)) for seed in range(50)]
+    parents = Counter(each.seed for each in chosen(*usual, course(50, StepTaken("vote", "rare", VOTE))).values())
     assert parents[50] > 3 * parents[0]
 
 
 def test_a_step_that_is_seldom_taken_is_chosen_more_often() -> None:
-    run = course(0, Transition("vote", "a", VOTE), Transition("lead", "b", LEAD), vote=100)
+    run = course(0, StepTaken("vote", "a", VOTE), StepTaken("lead", "b", LEAD), vote=100)
     moments = Counter(each.moment for each in chosen(run).values())
     assert moments[LEAD] > 3 * moments[VOTE]
 
 
 def test_of_the_runs_that_came_to_a_state_the_one_with_the_fewest_faults_is_varied() -> None:
-    runs = [course(seed, Transition("vote", "a", VOTE), faults=faults) for seed, faults in enumerate((5, 1, 3))]
+    runs = [course(seed, StepTaken("vote", "a", VOTE), faults=faults) for seed, faults in enumerate((5, 1, 3))]
     assert {each.seed for each in chosen(*runs).values()} == {1}
 
 
