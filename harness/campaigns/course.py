@@ -30,7 +30,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
         faults: those that began, as (when, fault).
         states: all that it came through.
         steps: how often it took each kind.
-        taken: those that nodes noted before the heal, so that a fault can follow them.
+        taken: the steps that nodes noted before the heal, so that a fault can follow them.
     """
 
     seed: int
