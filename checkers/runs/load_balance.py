@@ -21,7 +21,8 @@ class BalancedRequests:
     """With n healthy nodes, none answers more than 2/n of these operations.
 
     Clients that go round the nodes do so each for itself, and begin wherever they like: so one more is allowed for each of
-    them. This is for runs in which all nodes stay up.
+    them. One that goes on as a new process, after a request that got no answer, begins anew. This is for runs in which all nodes
+    stay up.
 
     Attributes:
         actions: those of the operations that are counted.
@@ -37,7 +38,7 @@ class BalancedRequests:
             for operation in evidence.history.operations
             if operation.action in self.actions and operation.outcome is Kind.OK and operation.node is not None
         ]
-        nodes, clients = len(evidence.trace.nodes), len({operation.session for operation in answered})
+        nodes, clients = len(evidence.trace.nodes), len({operation.process for operation in answered})
         most = 2 * len(answered) / max(1, nodes) + clients
         if most >= len(answered):
             reason = f"nothing to judge: {len(answered)} operations are too few for {nodes} nodes and {clients} clients"

@@ -72,6 +72,12 @@ def test_nobody_answers_more_than_twice_its_part_and_one(shares: dict[str, int],
     assert outcome(judge(Evidence(history(text), trace("", nodes=("n1", "n2", "n3", "n4"))))) == expected
 
 
+def test_a_client_that_goes_on_as_another_process_may_begin_at_the_same_node() -> None:
+    text = ";".join(f"1 {each} invoke get x: session=0 ; 2 {each} ok get x: 1 node=n4" for each in (0, 2))
+    evidence = Evidence(history(text), trace("", nodes=("n1", "n2", "n3", "n4", "n5")))
+    assert outcome(BalancedRequests(actions=frozenset({"get"}))(evidence)) == "undecided"
+
+
 # --- search and get
 
 GET = '10 0 invoke get p1: ; 20 0 ok get p1: ["Red_Mouse",3] node=n1 ;'
