@@ -43,11 +43,12 @@ NOISE = 0.02
 
 
 class Entry(NamedTuple):
-    """A history, its model, and its verdict."""
+    """A history, its model, its verdict, and whether somebody recorded it."""
 
     path: Path
     model: str
     verdict: str
+    is_recorded: bool = False
 
 
 class Run(NamedTuple):
@@ -102,7 +103,8 @@ def entries(options: argparse.Namespace) -> Iterator[Entry]:
     for path in sorted(options.data.glob("*/*linearizable/*")) if options.data else ():
         history, target = read_history(path), options.folder / f"{path.stem}.jsonl"
         write_history(history, target)
-        yield Entry(target, check_linearizability(history).model, "refuted" if "not" in path.parent.name else "upheld")
+        verdict = "refuted" if "not" in path.parent.name else "upheld"
+        yield Entry(target, check_linearizability(history).model, verdict, is_recorded=True)
 
 
 def generated(folder: Path, model: str, operations: int, clients: int, pending: float, verdict: str) -> Entry:
@@ -166,6 +168,9 @@ def summed_up(results: Sequence[tuple[Entry, Run, Run]]) -> bool:
     whole = median(theirs.whole / ours.whole for _, ours, theirs in results)
     check = median(theirs.check / max(ours.check, 1e-4) for _, ours, theirs in results)
     print(f"{len(results)} histories; median ratio {whole:.1f}, of the verdicts alone {check:.1f}")
+    for kind, is_recorded in (("generated", False), ("recorded", True)):
+        if some := [theirs.whole / ours.whole for entry, ours, theirs in results if entry.is_recorded == is_recorded]:
+            print(f"{len(some)} {kind}: median ratio {median(some):.1f}")
     print(f"left open by Porcupine: {sum(theirs.verdict not in DECIDED for _, _, theirs in results)}")
     named("left open by upheld", lambda _, ours, __: ours.verdict not in DECIDED)
     named("slower", lambda _, ours, theirs: theirs.verdict in DECIDED and ours.whole > theirs.whole + NOISE)
