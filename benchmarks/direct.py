@@ -2,9 +2,9 @@
 
     python benchmarks/direct.py [OBJECT ...] [--operations 100000 1000000] [--clients 8 64] [--pending 0]
 
-Makes a history for each figure, in a process of its own, and decides it. The table has the processor time from events in memory
-to a verdict with its witness: the best of three. Beside it stands how many times as much the longer histories need, and by how
-much the peak of memory rises for the longest.
+Makes the histories of each row in a process of its own, and decides them in turn, so that a busy machine slows all alike. The table
+has the processor time from events in memory to a verdict with its witness: the best of five. Beside it stands how many times as much
+the longer histories need, and by how much the peak of memory rises for the longest.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import argparse
 import gc
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any, Final
@@ -28,7 +28,7 @@ from upheld.specs.generation import Order, generate
 from upheld.specs.model import Model
 from upheld.specs.objects.registry import MODELS
 
-REPEATS: Final = 3
+REPEATS: Final = 5
 GENERATED: Final = (
     *("register", "queue", "stack", "priority-queue", "bag"),
     *("mutex", "semaphore", "unique-ids"),
@@ -49,20 +49,25 @@ def made(name: str, operations: int, clients: int, pending: int) -> tuple[Model[
         return MODELS[name](), read_history(path)
 
 
-def measured(name: str, operations: int, clients: int, pending: int) -> tuple[float, float]:
-    """The processor time in seconds that it takes to decide such a history, and the memory in MB."""
-    model, history = made(name, operations, clients, pending)
+def measured(name: str, lengths: Sequence[int], clients: int, pending: int) -> tuple[list[float], float]:
+    """The processor time in seconds that it takes to decide such a history of each length, and the memory in MB."""
+    cases = [made(name, operations, clients, pending) for operations in lengths]
     gc.collect()
     Path("/proc/self/clear_refs").write_text("5")  # the peak is counted from here
-    before, times = peak(), []
-    for _ in range(REPEATS):
-        fresh = History(history.columns, header=history.header)
-        began = time.process_time()
-        verdict = Linearizable(model).check(fresh)
-        times.append(time.process_time() - began)
-        if not isinstance(verdict, Upheld) or "search" in verdict.method:
-            raise SystemExit(f"{name} was not decided without a search: {verdict.method}")
-    return min(times), peak() - before
+    before = peak()
+    rounds = [[seconds(name, *case) for case in cases] for _ in range(REPEATS)]
+    return [*map(min, zip(*rounds, strict=True))], peak() - before
+
+
+def seconds(name: str, model: Model[Any], history: History) -> float:
+    """The processor time of one verdict."""
+    fresh = History(history.columns, header=history.header)
+    began = time.process_time()
+    verdict = Linearizable(model).check(fresh)
+    taken = time.process_time() - began
+    if not isinstance(verdict, Upheld) or "search" in verdict.method:
+        raise SystemExit(f"{name} was not decided without a search: {verdict.method}")
+    return taken
 
 
 def peak() -> float:
@@ -74,12 +79,12 @@ def peak() -> float:
 def cells(name: str, clients: int, options: argparse.Namespace) -> Iterator[str]:
     """The row of an object and a number of clients."""
     yield from (name, str(clients))
-    shortest, megabytes = 0.0, 0.0
-    for operations in options.operations:
-        with ProcessPoolExecutor(1) as alone:
-            seconds, megabytes = alone.submit(measured, name, operations, clients, options.pending).result()
-        yield f"{seconds:.2f} s" + (f" {seconds / shortest:5.1f} x" if shortest else "")
-        shortest = shortest or seconds
+    with ProcessPoolExecutor(1) as alone:
+        (shortest, *others), megabytes = alone.submit(
+            measured, name, options.operations, clients, options.pending
+        ).result()
+    yield f"{shortest:.2f} s"
+    yield from (f"{taken:.2f} s {taken / shortest:5.1f} x" for taken in others)
     yield f"{megabytes:.0f} MB"
 
 
