@@ -33,6 +33,9 @@ def repair_orders(
     joins: _Table,
     settings: tuple[int, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32], int, int | None, list[int]]]: ...
+def sweep_cache(
+    timetable: npt.NDArray[np.uint32], room: int, steps_max: int
+) -> tuple[npt.NDArray[np.uint32], int, int | None]: ...
 def search_model(
     shards: Sequence[_Columns],
     pure: Sequence[bool],

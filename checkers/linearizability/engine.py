@@ -14,6 +14,7 @@ from ... import native
 from ...histories.errors import UsageError
 from ...specs.consistency.lattice import Contradiction
 from .cells import DEEDS, Cells
+from .evictions import Swept, Timetable, sweep
 from .prepare import Forms, Integers, Prepared, Shard
 from .repair import FormFacts, Repaired, repair
 from .search import Found, Transition, search
@@ -77,6 +78,13 @@ class Searcher(ABC):
     def _repair(self, facts: FormFacts, shards: Sequence[tuple[Shard, int]]) -> list[Repaired]:
         return [repair(shard, facts, steps) for shard, steps in shards]
 
+    def sweep(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
+        """What comes of a beam search of a cache, in about so many steps."""
+        return self._sweep(timetable, room, self._fitting(steps_max))
+
+    def _sweep(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
+        return sweep(timetable, room, steps_max)
+
     @abstractmethod
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]
@@ -120,6 +128,10 @@ class Native(Searcher):
             Repaired(*each)
             for each in self._core.repair_orders(facts.kind, _columns(shards), told, facts.joins, settings)
         ]
+
+    def _sweep(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
+        deeds, steps, stuck = self._core.sweep_cache(timetable, room, steps_max)
+        return Swept(deeds.reshape(-1, 2), steps, stuck)
 
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]

@@ -9,6 +9,7 @@ pub mod conflicts;
 pub mod direct;
 pub mod edn;
 pub mod events;
+pub mod evictions;
 pub mod gallop;
 pub mod heads;
 #[cfg(target_os = "linux")]
@@ -37,6 +38,8 @@ mod _core {
     use crate::bindings::edn::edn_as_json;
     #[pymodule_export]
     use crate::bindings::events::{code_lines, pair_in_turn, Texts};
+    #[pymodule_export]
+    use crate::bindings::evictions::sweep_cache;
     #[pymodule_export]
     use crate::bindings::linearizability::{search_cells, search_model, search_sums};
     #[pymodule_export]

@@ -11,12 +11,14 @@ import os
 from collections import Counter as Tally
 from random import Random
 
+import numpy as np
 import pytest
 
 from upheld import check_linearizability, native, read_history
 from upheld.checkers.linearizability import Linearizable, bounds
 from upheld.checkers.linearizability.conditions import under
 from upheld.checkers.linearizability.engine import engine_for
+from upheld.checkers.linearizability.evictions import order_of, timetable_of
 from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.repair import counter_example, facts_of
 from upheld.checkers.linearizability.shortcuts import attempts, searched
@@ -189,6 +191,48 @@ def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
         case = prepare(history_of(name, model, Random(seed)), model)
         one, other = (engine_for(case, engine).search(case.shards) for engine in ("pure", native.ENGINE))
         assert [(each.steps, each.stuck) for each in one] == [(each.steps, each.stuck) for each in other], seed
+
+
+def swept(history, model, steps_max):
+    """Whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
+    case = prepare(history, started(model, history))
+    facts, (shard,) = facts_of(case.model, [*case.forms], "nothing"), case.shards
+    (roomy,) = engine_for(case, None).repair(facts.without_room(), [(shard, 100_000)])
+    if roomy.stuck is not None:
+        return False
+    timetable = timetable_of(shard, facts, np.asarray(roomy.order, dtype=int))
+    one, other = (engine_for(case, name).sweep(timetable, facts.room, steps_max) for name in ("pure", native.ENGINE))
+    assert (one.deeds.tolist(), one.steps, one.stuck) == (other.deeds.tolist(), other.steps, other.stuck)
+    if one.stuck is None:
+        order = shard.invocation[order_of(timetable, facts.room, one.deeds)]
+        assert fault_in(Witness(history, [(shard.name, order)]), history, model) is None
+    return one.stuck is None
+
+
+@pytest.mark.parametrize("room", [1, 2])
+def test_the_beam_finds_the_order_of_a_small_cache_that_has_one_and_no_other(room) -> None:
+    model, met = MODELS["lru-cache"](room), set()
+    for seed in range(HISTORIES):
+        history = history_of("lru-cache", model, Random(seed))
+        case, values = prepare(history, model), [each.argument for each in history.operations if each.action == "put"]
+        is_found, (plain,) = swept(history, model, 1_000), engine_for(case, None).search(case.shards)
+        assert is_found != plain.refuted or (not is_found and len({*values}) < len(values)), seed
+        met.add(is_found)
+    assert met == {True, False}
+
+
+@pytest.mark.parametrize(("keys", "clients", "pending"), [(8, 16, 0), (8, 64, 0.05), (200, 16, 0.2)])
+def test_the_engines_take_the_same_steps_in_a_crowded_cache(keys, clients, pending, tmp_path) -> None:
+    for seed in range(LONG):
+        asked = {**CACHE, "keys": keys, "operations": 300, "processes": clients, "pending": pending, "seed": seed}
+        assert swept(generated(tmp_path, **asked), MODELS["lru-cache"](), 10_000_000), seed
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.parametrize(("size", "clients", "pending"), [(4, 16, 0), (4, 64, 0), (4, 64, 0.05), (16, 4, 0.2)])
+def test_a_right_cache_of_many_clients_is_upheld(size, clients, pending, tmp_path) -> None:
+    asked = {"size": size, "keys": 2 * size, "operations": 3_000, "processes": clients, "pending": pending}
+    assert isinstance(Linearizable(steps_max=500_000).check(generated(tmp_path, model="lru-cache", **asked)), Upheld)
 
 
 def test_a_cache_that_is_left_open_is_not_refuted_for_what_a_register_may_not_do(tmp_path) -> None:

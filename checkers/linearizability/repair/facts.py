@@ -50,10 +50,13 @@ class FormFacts(NamedTuple):
         """Those of one form."""
         return [*self.table[self.starts[form] : self.starts[form + 1]].tolist()]
 
-    def without_room(self) -> FormFacts | None:
-        """Of a cache, what holds whichever cells it keeps: that one is gone says nothing. None of all other objects."""
-        if self.kind != "cells" or not self.room:
-            return None
+    @property
+    def evicts(self) -> bool:
+        """Whether they are those of a cache with a bound."""
+        return self.kind == "cells" and self.room > 0
+
+    def without_room(self) -> FormFacts:
+        """Of such a cache, what holds whichever cells it keeps: that one is gone says nothing."""
         kind, _, value = self.table.T
         is_kept = (kind == cells.LEAVES) | ((kind == cells.FINDS) & (value != self.start))
         starts = np.append(0, is_kept.cumsum())[self.starts]

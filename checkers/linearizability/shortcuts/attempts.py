@@ -1,4 +1,4 @@
-"""In which order the ways are tried: a repair, a short search, the shortcuts, a long search. All share one budget of steps."""
+"""In which order the ways are tried: a repair or a sweep, a short search, the shortcuts, a long search. All share one budget of steps."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from ....specs.objects.mutex import OwnedMutex
 from ....specs.objects.queue import Queue
 from ...reads_from.traced import Outside
 from ..engine import Searcher, budget
+from ..evictions import order_of, timetable_of
 from ..prepare import Forms, Integers, Prepared, Shard
 from ..repair import FormFacts, Repaired, counter_example, facts_of, follows, in_turn
 from ..search import Found, Stretch, Transition
@@ -33,6 +34,12 @@ SOME: Final = 200
 
 SHARES: Final = 4
 """An attempt gets one of so many parts of the steps that are left."""
+
+TIGHT: Final = 8
+"""A cache with room for up to so many keys is swept before it is repaired; one with more room afterwards."""
+
+ROOM_MAX: Final = 64
+"""One with more room than this is not swept: a choice shows too late whether it was right."""
 
 UNTRIED: Final = Found(None, 0, None, decided=False)
 
@@ -97,11 +104,10 @@ def _repair(some: Sequence[Attempts], outside: Outside = "nothing") -> None:
         return
     parts = zip(some, np.split(dense, np.cumsum([len(each.shard) for each in some[:-1]], dtype=int)), strict=True)
     asked = [(each, dataclasses.replace(each.shard, form=mine)) for each, mine in parts if facts.apply_to(mine)]
-    if (wider := facts.without_room()) is not None:  # that is quick, and what it refutes has no order
-        found = engine.repair(wider, [(shard, each.remaining // SHARES) for each, shard in asked])
-        for (attempts, shard), outcome in zip(asked, found, strict=True):
-            attempts.take_proof(outcome, wider, shard)
-        asked = [(each, shard) for each, shard in asked if not each.found.refuted]
+    if facts.evicts:
+        for attempts, shard in asked:
+            attempts.as_cache(facts, shard)
+        return
     found = engine.repair(facts, [(shard, each.remaining // 2) for each, shard in asked])
     for (attempts, shard), outcome in zip(asked, found, strict=True):
         attempts.take_repair(outcome, facts, shard)
@@ -174,17 +180,44 @@ class Attempts:
         """Take in what a repair has found, as far as it is confirmed; `shard` is the one that it had."""
         self.take_proof(outcome, facts, shard)
         if outcome.stuck is None and not self.found.decided:
-            order = np.asarray(outcome.order, dtype=np.int64)
-            is_order = shard.is_order(order, optional=facts.optional[shard.form])
-            if not is_order or (facts.is_exact and not follows(facts, shard.form[order])):
-                raise Contradiction("a repaired order does not hold when it is replayed")
-            if (proven := order if facts.is_exact else self._confirmed(order)) is not None:
-                self.found = Found(proven.astype(np.uint32), self.found.steps, None, decided=True, is_repaired=True)
+            self._take_order(np.asarray(outcome.order, dtype=np.int64), facts, shard, is_repaired=True)
+
+    def _take_order(self, order: Integers, facts: FormFacts, shard: Shard, *, is_repaired: bool) -> None:
+        is_order = shard.is_order(order, optional=facts.optional[shard.form])
+        if not is_order or (facts.is_exact and not follows(facts, shard.form[order])):
+            raise Contradiction("an order by the facts does not hold when it is replayed")
+        if (proven := order if facts.is_exact else self._confirmed(order)) is not None:
+            self.found = Found(proven.astype(np.uint32), self.found.steps, None, decided=True, is_repaired=is_repaired)
+
+    def as_cache(self, facts: FormFacts, shard: Shard) -> None:
+        """First as if nothing were evicted: that is quick, what it refutes has no order, and its order tells who found whose value."""
+        wider = facts.without_room()
+        (roomy,) = self.engine.repair(wider, [(shard, self.remaining // SHARES)])
+        self.take_proof(roomy, wider, shard)
+        ways = [partial(self._repair_alone, facts, shard)]
+        if roomy.stuck is None and self.widened is None and facts.room <= ROOM_MAX:
+            ways.insert(facts.room > TIGHT, partial(self._sweep, facts, shard, roomy))
+        for way in ways:
+            if not self.found.decided:
+                way()
+
+    def _repair_alone(self, facts: FormFacts, shard: Shard) -> None:
+        self.take_repair(self.engine.repair(facts, [(shard, self.remaining // 2)])[0], facts, shard)
+
+    def _sweep(self, facts: FormFacts, shard: Shard, roomy: Repaired) -> None:
+        timetable = timetable_of(shard, facts, np.asarray(roomy.order, dtype=np.int64))
+        deeds, steps, stuck = self.engine.sweep(timetable, facts.room, self.remaining // 2)
+        self._spend(steps, stuck)
+        if stuck is None:
+            self._take_order(order_of(timetable, facts.room, deeds), facts, shard, is_repaired=False)
+
+    def _spend(self, steps: int, stuck: int | None) -> None:
+        self.found = replace(self.found, steps=min(self.found.steps + steps, self.steps_max))
+        self.furthest = max(self.furthest, stuck or 0)
 
     def take_proof(self, outcome: Repaired, facts: FormFacts, shard: Shard) -> None:
         """The same, but for an order."""
-        self.found = replace(self.found, steps=min(self.found.steps + outcome.steps, self.steps_max))
-        self.furthest = max(self.furthest, outcome.stuck or 0)
+        self._spend(outcome.steps, outcome.stuck)
         if part := counter_example(shard, facts, outcome):
             searched = self._refute(Stretch(self.shard.only(part), self._object.starts), self.remaining // 2)
             if searched.order is not None and facts.is_exact:

@@ -11,6 +11,7 @@ pub mod collections;
 pub mod direct;
 pub mod edn;
 pub mod events;
+pub mod evictions;
 pub mod linearizability;
 pub mod parts;
 pub mod repair;

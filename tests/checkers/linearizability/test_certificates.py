@@ -42,6 +42,14 @@ def test_a_repair_that_does(order, monkeypatch) -> None:
         CHECKER.check(RIGHT)
 
 
+def test_a_beam_that_does(monkeypatch) -> None:
+    monkeypatch.setattr(attempts, "SOME", 0)
+    monkeypatch.setattr(attempts, "order_of", lambda *_: np.array([0, 1, 2]))
+    evicted = parse("0 invoke put x: 1\n1 invoke put y: 2\n0 ok put\n1 ok put\n0 invoke get x:\n0 ok get x: 1")
+    with pytest.raises(Contradiction, match="does not hold when it is replayed"):
+        Linearizable(MODELS["lru-cache"](1)).check(evicted)
+
+
 def test_a_search_that_overlooks_an_order_names_the_history_to_send(monkeypatch) -> None:
     monkeypatch.setattr(search._Search, "pending_choices", lambda *_: iter(()))
     told = parse("0 invoke set 1\n1 invoke get\n1 ok get 1")

@@ -1,0 +1,35 @@
+//! An order for a cache that evicts, by a beam search. Its definition is its twin in Python
+//! (`checkers/linearizability/evictions/`), which says what each thing is; this one takes the same steps.
+
+mod beam;
+mod guess;
+mod moment;
+mod risks;
+mod upcoming;
+
+pub use beam::{sweep, Swept};
+
+/// No operation; and where a pending one ends.
+const NEVER: u32 = u32::MAX;
+
+const PUT: u32 = 0;
+const HIT: u32 = 1;
+const MISS: u32 = 2;
+const LOST_PUT: u32 = 3;
+const LOST_GET: u32 = 4;
+
+/// An operation of the timetable.
+pub struct Row {
+    role: u32,
+    key: u32,
+    source: u32,
+    began: u32,
+    whole: u32,
+    due: u32,
+}
+
+impl From<[u32; 6]> for Row {
+    fn from([role, key, source, began, whole, due]: [u32; 6]) -> Self {
+        Self { role, key, source, began, whole, due }
+    }
+}

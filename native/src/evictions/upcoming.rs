@@ -1,0 +1,29 @@
+//! What is still to come.
+
+use super::NEVER;
+use crate::parted::parted;
+
+/// Spans of time in groups, for the question when the next one of a group begins, and by when one has ended.
+pub struct Upcoming {
+    spans: Vec<(u32, u32)>,
+    starts: Vec<u32>,
+}
+
+impl Upcoming {
+    /// The beginnings ascend.
+    pub fn new(spans: impl Iterator<Item = (usize, (u32, u32))> + Clone, groups: usize) -> Self {
+        let (mut spans, starts) = parted(spans, groups);
+        for group in starts.windows(2) {
+            for at in (group[0] as usize + 1..group[1] as usize).rev() {
+                spans[at - 1].1 = spans[at - 1].1.min(spans[at].1);
+            }
+        }
+        Self { spans, starts }
+    }
+
+    /// The first beginning and the first end of those that begin later; NEVER where there are none.
+    pub fn after(&self, group: u32, now: u32) -> (u32, u32) {
+        let spans = &self.spans[self.starts[group as usize] as usize..self.starts[group as usize + 1] as usize];
+        spans.get(spans.partition_point(|span| span.0 < now)).copied().unwrap_or((NEVER, NEVER))
+    }
+}
