@@ -10,10 +10,10 @@ from typing import Final, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
-from .guess import Guess, Trail
-from .moment import Moment
+from .guess import CacheGuess, Trail
+from .moment import CacheMoment
 from .risks import Risks
-from .timetable import HIT, MISS, NEVER, PUT, Row, Timetable
+from .timetable import HIT, MISS, NEVER, PUT, CacheCall, Timetable
 
 STEP: Final = 1 << 8
 """So many entries and operations are looked at in one step."""
@@ -40,19 +40,19 @@ class _Mark(NamedTuple):
     passed: int
     open: list[int]
     begun: int
-    guesses: list[Guess]
+    guesses: list[CacheGuess]
     trail: int
 
 
 def sweep(timetable: Timetable, room: int, steps_max: int) -> Swept:
     """Look for deeds by which all operations have their places."""
-    return _Beam(Moment([*map(Row._make, timetable.tolist())], room)).run(steps_max)
+    return _Beam(CacheMoment([*map(CacheCall._make, timetable.tolist())], room)).run(steps_max)
 
 
 class _Beam:
-    def __init__(self, at: Moment) -> None:
+    def __init__(self, at: CacheMoment) -> None:
         self.at, self.risks, self.work, self.doublings = at, Risks(at), 0, 0
-        self.guesses, self.passed, self.trail = [Guess((0,) * len(at.lost))], 0, Trail()
+        self.guesses, self.passed, self.trail = [CacheGuess((0,) * len(at.lost))], 0, Trail()
         self.marks = deque[_Mark](maxlen=MARKS)
 
     def run(self, steps_max: int) -> Swept:
@@ -88,7 +88,7 @@ class _Beam:
         self.passed, self.at.open, self.at.begun, self.guesses, length = self.marks.pop()
         del self.trail[length:]
 
-    def passing(self, now: int) -> list[Guess]:
+    def passing(self, now: int) -> list[CacheGuess]:
         """The best guesses by which all has a place that is due now. Each round adds one move to those that are busy."""
         at, width, puts = self.at, 1 << self.doublings, self.at.advance(now)
         guesses = [guess._replace(owed=guess.owed + puts) for guess in self.guesses]
@@ -96,7 +96,7 @@ class _Beam:
         if all(guess.is_in_time(at) and not guess.lets_pass(at) for guess in guesses):
             return guesses
         self.risks.look_ahead()
-        passing, seen, spare_rounds = list[Guess](), set[Hashable](), 1 + self.doublings // 2
+        passing, seen, spare_rounds = list[CacheGuess](), set[Hashable](), 1 + self.doublings // 2
         for _ in range(8 + 2 * at.room):
             self.work += len(guesses) * (8 + at.room + len(at.open) // 4 + (at.room**2 + len(at.losing)) // 32)
             weighed = [(guess._replace(risk=self.risks.of(guess)), guess.is_in_time(at)) for guess in guesses]
@@ -108,14 +108,14 @@ class _Beam:
             spare_rounds -= bool(passing)
             if not busy or spare_rounds < 0:
                 break
-            seen.update(map(Guess.identity, busy))
+            seen.update(map(CacheGuess.identity, busy))
             guesses = [moved for guess in busy for moved in guess.moves(at, width) if moved is not None]
         return passing
 
 
-def _best(guesses: list[Guess], width: int) -> list[Guess]:
+def _best(guesses: list[CacheGuess], width: int) -> list[CacheGuess]:
     """So many with the least risk; but a second one of the same outlook only where there is space left."""
-    first, alike, identities = dict[Hashable, Guess](), list[Guess](), set[Hashable]()
+    first, alike, identities = dict[Hashable, CacheGuess](), list[CacheGuess](), set[Hashable]()
     for guess in sorted(guesses, key=attrgetter("risk")):
         if len(first) < width and guess.identity() not in identities:
             identities.add(guess.identity())

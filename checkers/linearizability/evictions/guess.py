@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterator
 from itertools import islice, takewhile
 from typing import Final, NamedTuple, TypeAlias
 
-from .moment import Moment, pool
+from .moment import CacheMoment, pool
 from .timetable import HIT, LOST_GET, LOST_PUT, NEVER, PUT
 
 PRICE: Final = 8 << 10
@@ -22,7 +22,7 @@ Trail: TypeAlias = list[tuple[int, int, int]]
 """Deeds: where the one before stands, the operation, and its time."""
 
 
-class Entry(NamedTuple):
+class CacheEntry(NamedTuple):
     """A key in the cache.
 
     Attributes:
@@ -37,7 +37,7 @@ class Entry(NamedTuple):
     wanted_by: int
 
 
-class Guess(NamedTuple):
+class CacheGuess(NamedTuple):
     """The cache after some deeds.
 
     Attributes:
@@ -49,7 +49,7 @@ class Guess(NamedTuple):
     """
 
     spent: tuple[int, ...]
-    kept: tuple[Entry, ...] = ()
+    kept: tuple[CacheEntry, ...] = ()
     owed: tuple[int, ...] = ()
     used: tuple[int, ...] = ()
     noted: int = 0
@@ -65,21 +65,21 @@ class Guess(NamedTuple):
         """That, and what it can do it with."""
         return self.outlook(), tuple(entry.put for entry in self.kept), frozenset(self.used), self.paid
 
-    def is_in_time(self, at: Moment) -> bool:
+    def is_in_time(self, at: CacheMoment) -> bool:
         """Whether all has a place that is due."""
         is_kept_well = all(min(entry.gone_by, entry.wanted_by) > at.now for entry in self.kept)
         return is_kept_well and all(at.rows[put].due > at.now for put in self.owed)
 
-    def can_do(self, at: Moment, each: int) -> bool:
+    def can_do(self, at: CacheMoment, each: int) -> bool:
         """Whether an open operation is a put or finds its value, and was not done."""
         row = at.rows[each]
         return each not in self.used and (row.role != HIT or any(entry.put == row.source for entry in self.kept))
 
-    def lets_pass(self, at: Moment) -> bool:
+    def lets_pass(self, at: CacheMoment) -> bool:
         """Whether something could be done now that cannot later."""
         return any(self.can_do(at, each) for each in takewhile(lambda each: at.rows[each].due == at.now, at.open))
 
-    def moves(self, at: Moment, lost_max: int) -> Iterator[Guess | None]:
+    def moves(self, at: CacheMoment, lost_max: int) -> Iterator[CacheGuess | None]:
         """After each get and put that is worth trying; None where it is not possible.
 
         Of the puts of a key whose hits have all begun it is the one that is due first: the others have their place before it.
@@ -97,7 +97,7 @@ class Guess(NamedTuple):
         offers = (self._lost(at, key, LOST_PUT) for key in at.losing[first:] + at.losing[:first] if key not in keys)
         yield from (self._put(at, *offer) for offer in islice(filter(None, offers), lost_max))
 
-    def settled(self, at: Moment, trail: Trail) -> Guess:
+    def settled(self, at: CacheMoment, trail: Trail) -> CacheGuess:
         """With what was done now in the trail, and without what is past."""
         link, spent = self.trail, self.spent
         for each in self.used[self.noted :]:
@@ -109,20 +109,20 @@ class Guess(NamedTuple):
         used = tuple(each for each in self.used if at.now < at.rows[each].due < NEVER)
         return self._replace(spent=spent, used=used, noted=len(used), trail=link)
 
-    def _lost(self, at: Moment, key: int, role: int) -> Offer | None:
+    def _lost(self, at: CacheMoment, key: int, role: int) -> Offer | None:
         lost, spent = at.lost[pool(key, role)], self.spent[pool(key, role)]
         begun = takewhile(lambda each: at.rows[each].began < at.now, map(lost.__getitem__, range(spent, len(lost))))
         free = [*islice((each for each in begun if each not in self.used), 5)]
         return (free[0], PRICE + (SCARCITY >> len(free) - 1)) if free else None
 
-    def get(self, at: Moment, place: int) -> Guess | None:
+    def get(self, at: CacheMoment, place: int) -> CacheGuess | None:
         """After the entry in this place was found: by the hit that is due first, or else by a lost get."""
         entry = self.kept[place]
         hits = ((each, 0) for each in at.open if at.rows[each].source == entry.put and each not in self.used)
         offer = next(hits, None) or self._lost(at, entry.key, LOST_GET)
         return offer and self.without(place).keeping(at, entry.put, entry.gone_by, offer)
 
-    def _put(self, at: Moment, put: int, price: int) -> Guess | None:
+    def _put(self, at: CacheMoment, put: int, price: int) -> CacheGuess | None:
         row = at.rows[put]
         if (ready := self._with_room(at, row.key)) is None:
             return None
@@ -135,9 +135,9 @@ class Guess(NamedTuple):
         owed = tuple(other for other in self.owed if other not in placed)
         return ready._replace(owed=owed).keeping(at, put, gone_by, (put, price))
 
-    def _with_room(self, at: Moment, key: int) -> Guess | None:
+    def _with_room(self, at: CacheMoment, key: int) -> CacheGuess | None:
         """Without the entry that a put of this key drives out. One that is wanted yet is found first, and so outlives the next."""
-        guess: Guess | None = self
+        guess: CacheGuess | None = self
         while guess is not None:
             mine = next((place for place, entry in enumerate(guess.kept) if entry.key == key), None)
             if mine is None and len(guess.kept) < at.room:
@@ -148,11 +148,11 @@ class Guess(NamedTuple):
             guess = guess.get(at, mine or 0) if any(at.rows[entry.put].whole < at.now for entry in rivals) else None
         return None
 
-    def without(self, place: int) -> Guess:
+    def without(self, place: int) -> CacheGuess:
         """Without the entry in this place."""
         return self._replace(kept=self.kept[:place] + self.kept[place + 1 :])
 
-    def keeping(self, at: Moment, put: int, gone_by: int, offer: Offer) -> Guess:
+    def keeping(self, at: CacheMoment, put: int, gone_by: int, offer: Offer) -> CacheGuess:
         """With the value of this put as the one that was used last, by that operation."""
-        entry = Entry(at.rows[put].key, put, gone_by, *at.hits.after(put, at.now))
+        entry = CacheEntry(at.rows[put].key, put, gone_by, *at.hits.after(put, at.now))
         return self._replace(kept=(*self.kept, entry), used=(*self.used, offer[0]), paid=self.paid + offer[1])

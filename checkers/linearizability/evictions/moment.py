@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import insort
 from collections.abc import Sequence
 
-from .timetable import HIT, LOST_GET, LOST_PUT, MISS, PUT, Row
+from .timetable import HIT, LOST_GET, LOST_PUT, MISS, PUT, CacheCall
 from .upcoming import Upcoming
 
 
@@ -14,7 +14,7 @@ def pool(key: int, role: int) -> int:
     return 2 * key + (role == LOST_PUT)
 
 
-class Moment:
+class CacheMoment:
     """A timetable, and how far it has come.
 
     Attributes:
@@ -25,7 +25,7 @@ class Moment:
         begun: how many operations have begun.
     """
 
-    def __init__(self, rows: Sequence[Row], room: int) -> None:
+    def __init__(self, rows: Sequence[CacheCall], room: int) -> None:
         self.rows, self.room, self.keys = rows, room, max((row.key + 1 for row in rows), default=0)
         self.hits = Upcoming((row.source, row.began, row.due) for row in rows if row.role == HIT)
         self.misses = Upcoming((row.key, row.began, row.due) for row in rows if row.role == MISS)

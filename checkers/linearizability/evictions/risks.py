@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from .guess import Guess
-from .moment import Moment
+from .guess import CacheGuess
+from .moment import CacheMoment
 from .timetable import HIT, NEVER, PUT
 from .upcoming import Upcoming
 
@@ -34,7 +34,7 @@ class Risks:
         failures: how often no guess was left at this place. Each time other things are stressed, so that it does not fail alike.
     """
 
-    def __init__(self, at: Moment) -> None:
+    def __init__(self, at: CacheMoment) -> None:
         spans = [(row.key % KEYS, row.began, row.due) for row in at.rows if row.role in {PUT, HIT}]
         self.span, self.failures = 1 + sum(due - began for _, began, due in spans) // (1 + len(spans)), 0
         self._at, self._uses, self._next = at, Upcoming(spans), list[tuple[int, int]]()
@@ -43,7 +43,7 @@ class Risks:
         """Find the next uses of each key."""
         self._next = [self._uses.after(key, self._at.now) for key in range(min(self._at.keys, KEYS))]
 
-    def of(self, guess: Guess) -> int:
+    def of(self, guess: CacheGuess) -> int:
         """The sum of its risks."""
         at, risk = self._at, 0
         for each in guess.used:
@@ -54,7 +54,7 @@ class Risks:
             risk += OWED * self._near(at.rows[put].due) * self._stress(at.rows[put].due)
         return guess.paid + (risk + self._of_entries(guess)) // USUAL
 
-    def _of_entries(self, guess: Guess) -> int:
+    def _of_entries(self, guess: CacheGuess) -> int:
         """An entry goes when as many other keys were used since as there is room for. Some will be used in time, and more may."""
         at, risk, room = self._at, 0, self._at.room
         usable = _told(at.rows[each].key for each in at.open if guess.can_do(at, each))

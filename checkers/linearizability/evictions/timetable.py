@@ -19,7 +19,7 @@ PUT, HIT, MISS, LOST_PUT, LOST_GET, IDLE = range(6)
 """Roles. Nobody answered a lost operation, or found its value: it may be done once, at any later time. An idle one is left out."""
 
 
-class Row(NamedTuple):
+class CacheCall(NamedTuple):
     """An operation.
 
     Attributes:

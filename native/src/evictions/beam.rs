@@ -5,10 +5,10 @@ use std::mem::take;
 
 use rustc_hash::FxHashSet;
 
-use super::guess::{Guess, Trail};
-use super::moment::Moment;
+use super::guess::{CacheGuess, Trail};
+use super::moment::CacheMoment;
 use super::risks::Risks;
-use super::{Row, HIT, MISS, NEVER, PUT};
+use super::{CacheCall, HIT, MISS, NEVER, PUT};
 
 const STEP: u64 = 1 << 8;
 const PATIENCE: u64 = 16;
@@ -28,28 +28,28 @@ struct Mark {
     passed: usize,
     open: Vec<u32>,
     begun: usize,
-    guesses: Vec<Guess>,
+    guesses: Vec<CacheGuess>,
     trail: usize,
 }
 
 type Poll<'a, E> = &'a mut dyn FnMut() -> Result<(), E>;
 
 struct Beam<'a> {
-    at: Moment<'a>,
+    at: CacheMoment<'a>,
     risks: Risks,
     work: u64,
     polled: u64,
     doublings: u32,
-    guesses: Vec<Guess>,
+    guesses: Vec<CacheGuess>,
     passed: usize,
     trail: Trail,
     marks: VecDeque<Mark>,
 }
 
 /// Looks for deeds by which all operations have their places. `poll` is called now and then; where it fails, everything stops.
-pub fn sweep<E>(rows: &[Row], room: usize, steps_max: u64, poll: Poll<E>) -> Result<Swept, E> {
-    let at = Moment::new(rows, room);
-    let (risks, guesses, (trail, marks)) = (Risks::new(&at), vec![Guess::first(&at)], Default::default());
+pub fn sweep<E>(rows: &[CacheCall], room: usize, steps_max: u64, poll: Poll<E>) -> Result<Swept, E> {
+    let at = CacheMoment::new(rows, room);
+    let (risks, guesses, (trail, marks)) = (Risks::new(&at), vec![CacheGuess::first(&at)], Default::default());
     Beam { at, risks, work: 0, polled: 0, doublings: 0, guesses, passed: 0, trail, marks }.run(steps_max, poll)
 }
 
@@ -110,7 +110,7 @@ impl Beam<'_> {
         self.trail.truncate(mark.trail);
     }
 
-    fn passing<E>(&mut self, now: u32, poll: Poll<E>) -> Result<Vec<Guess>, E> {
+    fn passing<E>(&mut self, now: u32, poll: Poll<E>) -> Result<Vec<CacheGuess>, E> {
         let (mut guesses, width, puts) = (take(&mut self.guesses), 1 << self.doublings, self.at.advance(now));
         let at = &self.at;
         guesses.iter_mut().for_each(|guess| guess.owed.extend(puts.clone()));
@@ -146,7 +146,7 @@ impl Beam<'_> {
             if busy.is_empty() || spare_rounds < 0 {
                 break;
             }
-            seen.extend(busy.iter().map(Guess::identity));
+            seen.extend(busy.iter().map(CacheGuess::identity));
             busy.iter().for_each(|guess| guess.moves(at, width, &mut guesses));
         }
         Ok(passing)
@@ -154,7 +154,7 @@ impl Beam<'_> {
 }
 
 /// The times at which something is due, each with the last operation that is.
-fn ends(rows: &[Row]) -> Vec<(u32, u32)> {
+fn ends(rows: &[CacheCall]) -> Vec<(u32, u32)> {
     let due = (0..).zip(rows).filter(|(_, row)| matches!(row.role, PUT | HIT | MISS));
     let mut ends: Vec<(u32, u32)> = due.map(|(each, row)| (row.due, each)).collect();
     ends.sort_unstable_by_key(|&(due, each)| (due, !each));
@@ -162,7 +162,7 @@ fn ends(rows: &[Row]) -> Vec<(u32, u32)> {
     ends
 }
 
-fn keep_best(guesses: &mut Vec<Guess>, width: usize) {
+fn keep_best(guesses: &mut Vec<CacheGuess>, width: usize) {
     guesses.sort_by_key(|guess| guess.risk);
     if width == 1 {
         return guesses.truncate(1);

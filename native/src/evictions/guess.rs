@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use rustc_hash::FxBuildHasher;
 
-use super::moment::{pool, Moment};
+use super::moment::{pool, CacheMoment};
 use super::{HIT, LOST_GET, LOST_PUT, NEVER, PUT};
 
 const PRICE: i64 = 8 << 10;
@@ -18,7 +18,7 @@ type Offer = (u32, i64);
 pub type Trail = Vec<[u32; 3]>;
 
 #[derive(Clone, Copy)]
-pub struct Entry {
+pub struct CacheEntry {
     pub key: u32,
     pub put: u32,
     pub gone_by: u32,
@@ -27,9 +27,9 @@ pub struct Entry {
 }
 
 #[derive(Clone)]
-pub struct Guess {
+pub struct CacheGuess {
     spent: Rc<Vec<u32>>,
-    pub kept: Vec<Entry>,
+    pub kept: Vec<CacheEntry>,
     pub owed: Vec<u32>,
     pub used: Vec<u32>,
     noted: usize,
@@ -38,41 +38,41 @@ pub struct Guess {
     pub risk: i64,
 }
 
-impl Guess {
-    pub fn first(at: &Moment) -> Self {
+impl CacheGuess {
+    pub fn first(at: &CacheMoment) -> Self {
         let spent = Rc::new(vec![0; at.lost.len()]);
         Self { spent, kept: vec![], owed: vec![], used: vec![], noted: 0, trail: NEVER, paid: 0, risk: 0 }
     }
 
     /// A hash: two that share it by chance cost one guess.
     pub fn outlook(&self) -> u64 {
-        let mix = |hash, entry: &Entry| FxBuildHasher.hash_one((hash, entry.key, entry.gone_by, entry.wanted_by));
+        let mix = |hash, entry: &CacheEntry| FxBuildHasher.hash_one((hash, entry.key, entry.gone_by, entry.wanted_by));
         self.kept.iter().fold(FxBuildHasher.hash_one(&self.owed), mix)
     }
 
     /// Likewise.
     pub fn identity(&self) -> u64 {
-        let mix = |hash, entry: &Entry| FxBuildHasher.hash_one((hash, entry.put));
+        let mix = |hash, entry: &CacheEntry| FxBuildHasher.hash_one((hash, entry.put));
         let used = self.used.iter().map(|&each| FxBuildHasher.hash_one((1u64, each)).wrapping_pow(3));
         used.fold(self.kept.iter().fold(FxBuildHasher.hash_one((self.outlook(), self.paid)), mix), u64::wrapping_add)
     }
 
-    pub fn is_in_time(&self, at: &Moment) -> bool {
+    pub fn is_in_time(&self, at: &CacheMoment) -> bool {
         self.kept.iter().all(|entry| entry.gone_by.min(entry.wanted_by) > at.now)
             && self.owed.iter().all(|&put| at.row(put).due > at.now)
     }
 
-    pub fn can_do(&self, at: &Moment, each: u32) -> bool {
+    pub fn can_do(&self, at: &CacheMoment, each: u32) -> bool {
         let row = at.row(each);
         (row.role != HIT || self.kept.iter().any(|entry| entry.put == row.source)) && !self.used.contains(&each)
     }
 
-    pub fn lets_pass(&self, at: &Moment) -> bool {
+    pub fn lets_pass(&self, at: &CacheMoment) -> bool {
         at.open.iter().take_while(|&&each| at.row(each).due == at.now).any(|&each| self.can_do(at, each))
     }
 
     /// Adds what there is after each get and put that is worth trying.
-    pub fn moves(&self, at: &Moment, lost_max: usize, found: &mut Vec<Self>) {
+    pub fn moves(&self, at: &CacheMoment, lost_max: usize, found: &mut Vec<Self>) {
         for (place, entry) in self.kept.iter().enumerate() {
             if place + 1 < self.kept.len() || entry.wanted_from < at.now {
                 found.extend(self.getter(at, entry).map(|offer| self.copy().get(at, place, offer)));
@@ -91,7 +91,7 @@ impl Guess {
         found.extend(offers.take(lost_max).filter_map(|offer| self.put(at, offer)));
     }
 
-    pub fn settle(&mut self, at: &Moment, trail: &mut Trail) {
+    pub fn settle(&mut self, at: &CacheMoment, trail: &mut Trail) {
         for &each in &self.used[self.noted..] {
             trail.push([self.trail, each, at.now]);
             self.trail = trail.len() as u32 - 1;
@@ -111,24 +111,24 @@ impl Guess {
         Self { spent: self.spent.clone(), kept: self.kept.clone(), owed: self.owed.clone(), used, ..*self }
     }
 
-    fn lost(&self, at: &Moment, key: u32, role: u32) -> Option<Offer> {
+    fn lost(&self, at: &CacheMoment, key: u32, role: u32) -> Option<Offer> {
         let left = &at.lost[pool(key, role)][self.spent[pool(key, role)] as usize..];
         let begun = left.iter().copied().take_while(|&each| at.row(each).began < at.now);
         let mut free = begun.filter(|each| !self.used.contains(each));
         Some((free.next()?, PRICE + (SCARCITY >> free.take(4).count())))
     }
 
-    fn getter(&self, at: &Moment, entry: &Entry) -> Option<Offer> {
+    fn getter(&self, at: &CacheMoment, entry: &CacheEntry) -> Option<Offer> {
         let hit = at.open.iter().find(|&&each| at.row(each).source == entry.put && !self.used.contains(&each));
         hit.map(|&each| (each, 0)).or_else(|| self.lost(at, entry.key, LOST_GET))
     }
 
-    fn get(mut self, at: &Moment, place: usize, offer: Offer) -> Self {
+    fn get(mut self, at: &CacheMoment, place: usize, offer: Offer) -> Self {
         let entry = self.kept.remove(place);
         self.keeping(at, entry.put, entry.gone_by, offer)
     }
 
-    fn put(&self, at: &Moment, offer: Offer) -> Option<Self> {
+    fn put(&self, at: &CacheMoment, offer: Offer) -> Option<Self> {
         let (put, row) = (offer.0, at.row(offer.0));
         let same = self.kept.iter().find(|entry| entry.key == row.key);
         let gone_by = same.map_or_else(|| at.misses.after(row.key, at.now).1, |entry| entry.gone_by);
@@ -143,7 +143,7 @@ impl Guess {
         Some(ready.keeping(at, put, gone_by, offer))
     }
 
-    fn with_room(mut self, at: &Moment, key: u32) -> Option<Self> {
+    fn with_room(mut self, at: &CacheMoment, key: u32) -> Option<Self> {
         loop {
             let mine = self.kept.iter().position(|entry| entry.key == key);
             if mine.is_none() && self.kept.len() < at.room {
@@ -161,9 +161,9 @@ impl Guess {
         }
     }
 
-    fn keeping(mut self, at: &Moment, put: u32, gone_by: u32, (each, price): Offer) -> Self {
+    fn keeping(mut self, at: &CacheMoment, put: u32, gone_by: u32, (each, price): Offer) -> Self {
         let (wanted_from, wanted_by) = at.hits.after(put, at.now);
-        self.kept.push(Entry { key: at.row(put).key, put, gone_by, wanted_from, wanted_by });
+        self.kept.push(CacheEntry { key: at.row(put).key, put, gone_by, wanted_from, wanted_by });
         self.used.push(each);
         self.paid += price;
         self

@@ -19,7 +19,7 @@ const LOST_PUT: u32 = 3;
 const LOST_GET: u32 = 4;
 
 /// An operation of the timetable.
-pub struct Row {
+pub struct CacheCall {
     role: u32,
     key: u32,
     source: u32,
@@ -28,7 +28,7 @@ pub struct Row {
     due: u32,
 }
 
-impl From<[u32; 6]> for Row {
+impl From<[u32; 6]> for CacheCall {
     fn from([role, key, source, began, whole, due]: [u32; 6]) -> Self {
         Self { role, key, source, began, whole, due }
     }

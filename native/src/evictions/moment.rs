@@ -1,15 +1,15 @@
 //! What all guesses have in common when something is due.
 
 use super::upcoming::Upcoming;
-use super::{Row, HIT, LOST_GET, LOST_PUT, MISS, PUT};
+use super::{CacheCall, HIT, LOST_GET, LOST_PUT, MISS, PUT};
 
 /// The number of the lost puts of a key, or of its lost gets.
 pub fn pool(key: u32, role: u32) -> usize {
     2 * key as usize + usize::from(role == LOST_PUT)
 }
 
-pub struct Moment<'a> {
-    pub rows: &'a [Row],
+pub struct CacheMoment<'a> {
+    pub rows: &'a [CacheCall],
     pub room: usize,
     pub keys: usize,
     pub hits: Upcoming,
@@ -21,8 +21,8 @@ pub struct Moment<'a> {
     pub begun: usize,
 }
 
-impl<'a> Moment<'a> {
-    pub fn new(rows: &'a [Row], room: usize) -> Self {
+impl<'a> CacheMoment<'a> {
+    pub fn new(rows: &'a [CacheCall], room: usize) -> Self {
         let keys = rows.iter().map(|row| row.key as usize + 1).max().unwrap_or(0);
         let of = |role| rows.iter().filter(move |row| row.role == role);
         let hits = Upcoming::new(of(HIT).map(|row| (row.source as usize, (row.began, row.due))), rows.len());
@@ -35,7 +35,7 @@ impl<'a> Moment<'a> {
         Self { rows, room, keys, hits, misses, lost, losing, now: 0, open: vec![], begun: 0 }
     }
 
-    pub fn row(&self, each: u32) -> &Row {
+    pub fn row(&self, each: u32) -> &CacheCall {
         &self.rows[each as usize]
     }
 

@@ -1,7 +1,7 @@
 //! How likely a guess is to fail later.
 
-use super::guess::Guess;
-use super::moment::Moment;
+use super::guess::CacheGuess;
+use super::moment::CacheMoment;
 use super::upcoming::Upcoming;
 use super::{HIT, NEVER, PUT};
 
@@ -50,7 +50,7 @@ pub struct Risks {
 }
 
 impl Risks {
-    pub fn new(at: &Moment) -> Self {
+    pub fn new(at: &CacheMoment) -> Self {
         let using = at.rows.iter().filter(|row| matches!(row.role, PUT | HIT));
         let sum: u64 = using.clone().map(|row| u64::from(row.due - row.began)).sum();
         let (span, keys) = (1 + sum / (1 + using.clone().count() as u64), at.keys.min(Keys::BITS as usize));
@@ -68,7 +68,7 @@ impl Risks {
         self.must.renew(self.next.iter().map(|next| next.1));
     }
 
-    pub fn of(&self, guess: &Guess, at: &Moment) -> i64 {
+    pub fn of(&self, guess: &CacheGuess, at: &CacheMoment) -> i64 {
         let mut risk = self.of_entries(guess, at);
         for row in guess.used.iter().map(|&each| at.row(each)).filter(|row| row.due != NEVER) {
             let weight = if row.role == PUT { USED_PUT } else { USED_HIT };
@@ -80,7 +80,7 @@ impl Risks {
         guess.paid + risk / USUAL
     }
 
-    fn of_entries(&self, guess: &Guess, at: &Moment) -> i64 {
+    fn of_entries(&self, guess: &CacheGuess, at: &CacheMoment) -> i64 {
         let (mut risk, mut newer, room) = (0, 0, at.room as i64);
         let usable = told(at.open.iter().filter(|&&each| guess.can_do(at, each)).map(|&each| at.row(each).key));
         let owed = guess.owed.iter().map(|&put| (at.row(put).key, at.row(put).due));
