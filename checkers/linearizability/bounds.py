@@ -9,6 +9,7 @@ import numpy as np
 
 from ...histories.history import History
 from ...histories.pairing import operations
+from ...specs.consistency.lattice import Contradiction
 from ...specs.model import NO_SUCH_SUM
 from ..verdict import Anomaly
 from .lines import lines_of
@@ -142,7 +143,11 @@ class _Sums:
     def _told(
         self, place: int, sign: int, changes: Any, shown: Any, exact: Any, each: int, earlier: int | None
     ) -> OutOfBounds:
-        """With all gains that may have come between the two, and as few losses as it takes."""
+        """With all gains that may have come between the two, and as few losses as it takes; they are added up anew.
+
+        Raises:
+            Contradiction: so the read is within its bounds.
+        """
         shard, known = self.shard, 0 if earlier is None else exact[earlier]
         began, ended = (-1, -1) if earlier is None else (shard.began[earlier], shard.ended[earlier])
         gains = np.flatnonzero((changes > 0) & (shard.began < shard.ended[each]) & (self.ended > began))
@@ -150,6 +155,8 @@ class _Sums:
         losses, gained = losses[np.argsort(changes[losses], kind="stable")], changes[gains].sum()
         lost = _running(-changes[losses])
         enough = np.searchsorted(lost, known + gained - shown[each], side="right")
+        if enough == len(lost):
+            raise Contradiction("a sum is out of its bounds, and the updates around that read add up to it")
         return OutOfBounds(
             ended=int(shard.ended[each]),
             place=place,

@@ -1,4 +1,4 @@
-"""Set-linearizability (Neiger, 1994): operations that are open at the same time may take effect together, as one class."""
+"""A search that asks the model alone, and lets operations take effect one by one, or several together as one class."""
 
 from __future__ import annotations
 
@@ -6,14 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, combinations
 from typing import Any, NamedTuple, TypeAlias
 
-from ...histories.event import MISSING, Missing, Operation
-from ...histories.history import History
-from ...histories.values import identity, same, to_json
-from ...specs.objects.bounded_queue import BoundedQueue
-from ...specs.objects.queue import Queue
-from ..minimal import ddmin, followed
-from .prepare import Forms, Shard, prepare
-from .reduce import STEPS_MAX
+from ...histories.event import MISSING
+from ...histories.values import identity, same
+from .prepare import Forms, Shard
 from .search import OpenOperations
 from .transitions import outcomes
 
@@ -30,10 +25,13 @@ class Classes(NamedTuple):
     steps: int
 
 
-def classes_of(shard: Shard, forms: Forms, steps_max: int, *, largest: int | None = None) -> Classes:
+def classes_of(
+    shard: Shard, forms: Forms, steps_max: int, *, largest: int | None = None, starts: Sequence[Any] = ()
+) -> Classes:
     """Depth first, small classes before large ones. It has not decided anything where it took all the steps.
 
     Where the `largest` class has one operation, this is the plain search of Wing and Gong with a memory, and has no other rule.
+    `starts` are the states to begin in, where that is not the initial one.
     """
     window, seen, deepest, steps = OpenOperations(shard), set[Any](), 0, 0
 
@@ -44,7 +42,7 @@ def classes_of(shard: Shard, forms: Forms, steps_max: int, *, largest: int | Non
             yield None  # a step, whether or not they can take effect together
             yield from ((done.union(some), after, some) for after in _after(shard, forms, state, some))
 
-    start: list[Reached | None] = [(frozenset(), forms.model.initial(), ())]
+    start: list[Reached | None] = [(frozenset(), state, ()) for state in starts or (forms.model.initial(),)]
     path: list[tuple[int, Together, Iterator[Reached | None]]] = [(0, (), iter(start))]
     while path and (steps < steps_max or not window.due):
         level, _, left = path[-1]
@@ -64,35 +62,6 @@ def classes_of(shard: Shard, forms: Forms, steps_max: int, *, largest: int | Non
             case _:
                 path.pop()
     return Classes([], window.due[deepest], steps)
-
-
-def fewest_elements(history: History, model: Any, last: Operation) -> History:
-    """Of one container whose search is stuck at that operation: without the elements that make no difference to it.
-
-    What has an order has one without all that was done to an element, unless there is a bound. Other objects stay whole.
-    """
-    if not isinstance(model, Queue) or isinstance(model, BoundedQueue):
-        return history
-    groups, remaining = dict[Any, list[Operation]](), STEPS_MAX
-    for each in history.operations:
-        element = each.argument if each.action in model.acknowledgements else each.result
-        if each != last and element is not MISSING:
-            groups.setdefault((each.invocation,) if element is None else to_json(element), []).append(each)
-    groups.pop(None if isinstance(last.result, Missing) else to_json(last.result), None)
-
-    def only(some: Sequence[Any]) -> History:
-        return history.without(chain.from_iterable(groups[name] for name in groups.keys() - some))
-
-    def is_stuck_there(some: Sequence[Any]) -> bool:
-        nonlocal remaining
-        if remaining <= 0:
-            return False
-        case = prepare(only(some), model)
-        _, stuck, steps = classes_of(case.shards[0], case.forms, remaining)
-        remaining -= steps + len(history)
-        return remaining > 0 and stuck is not None and case.shards[0].invocation[stuck] == last.invocation
-
-    return only(followed(ddmin([*groups], tuple), is_stuck_there))
 
 
 def _after(shard: Shard, forms: Forms, state: Any, some: Together) -> Iterator[Any]:

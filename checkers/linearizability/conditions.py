@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import Any, Final
+from typing import Final
 
 import numpy as np
 from msgspec import structs
@@ -15,15 +15,13 @@ from ...histories.event import MISSING, Event, Kind, Missing, Process
 from ...histories.history import History
 from ...histories.pairing import Pairing
 from ...histories.values import identity, to_json
-from ...specs.model import model_name, started
+from ...specs.model import started
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
-from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
+from ..verdict import Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .check import Linearizable
-from .classes import classes_of, fewest_elements
-from .engine import budget
-from .lines import lines_of
-from .prepare import call_of, prepare
+from .prepare import call_of
+from .together import in_sets
 
 
 class _CutOff(History):
@@ -113,38 +111,6 @@ def _together(verdicts: Sequence[Verdict], history: History) -> Verdict:
     return replace(
         upheld[0], witness=witness, operations=len(history.pairing), evidence=evidence, notes=history.remarks
     )
-
-
-def in_sets(checker: Linearizable, history: History) -> Verdict:
-    """Operations may take effect together, as the model says (Neiger, 1994). The witness has the classes of each object in order."""
-    if checker.model is None or not hasattr(checker.model, "together"):
-        return undecided_on(history, "not applicable: the model does not say what operations do `together`")
-    alone = checker.check(history)
-    if isinstance(alone, Upheld) or is_vacuous(alone) or not history.header.tells_real_time:
-        return alone
-    if checker.outside != "nothing" or not history.keeps_own_order:
-        return undecided_on(history, "not applicable: it takes a whole history, with clocks that are close")
-    case, witness = prepare(history, started(checker.model, history)), []
-    begun = {each.invocation: each for each in history.operations}
-    about: dict[str, Any] = {
-        "model": model_name(case.model),
-        "method": "search",
-        "operations": len(begun) - case.failed,
-    }
-    for shard in case.shards:
-        order, stuck, steps = classes_of(shard, case.forms, budget(shard, checker.steps_max))
-        told = [begun[index] for index in shard.invocation.tolist()]
-        if stuck is None:
-            witness.append(tuple(tuple(told[each] for each in some) for some in order))
-        elif steps >= budget(shard, checker.steps_max):
-            return undecided_on(history, f"the steps ran out at {told[stuck]}; --steps allows more")
-        else:
-            before = [each for each in told if not told[stuck].precedes(each)]
-            kept = fewest_elements(history.only(before), case.model, told[stuck])
-            opening = f"Neither alone nor together with others that were open is this possible: {told[stuck]}"
-            story = (opening, *lines_of(kept.operations, case.model))
-            return Refuted(Anomaly("not-linearizable", story, kept.operations, kept), **about)
-    return Upheld(**about, witness=tuple(witness), notes=history.remarks)
 
 
 CONDITIONS: Final[Mapping[str, Callable[[Linearizable, History], Verdict]]] = {

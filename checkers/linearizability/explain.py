@@ -17,6 +17,7 @@ from ...histories.turns import READS
 from ...histories.values import identity, same
 from ...specs.model import Model, put_by, shard_of, shown_by
 from ..verdict import Anomaly
+from .certificates import must_have_none_from
 from .direct.values import place_of
 from .engine import Searcher
 from .prefix import Part
@@ -99,6 +100,9 @@ def explanations(
     assert first is not None, "nothing is refuted"
     place, reducer = first
     smallest = reducer.reduced(place)
+    if smallest.is_anchored:
+        part = smallest.prefix.shard([*smallest.others, smallest.last])
+        must_have_none_from([*map(engine.transitions.state, smallest.starts)], part, case.forms)
     yield _told(history, case, smallest, engine, whole, reducer.order(smallest))
     everything = reducer.whole(smallest)
     yield _told(history, case, everything, engine, whole, reducer.order(everything))

@@ -7,10 +7,12 @@ from random import Random
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 
 from upheld import check_linearizability
-from upheld.checkers.linearizability import Linearizable, engine, search
+from upheld.checkers.linearizability import Linearizable, bounds, engine, search
 from upheld.checkers.linearizability.prepare import prepare
+from upheld.checkers.linearizability.reduce import Reducer
 from upheld.checkers.linearizability.repair import Repaired, facts_of, follows
 from upheld.checkers.linearizability.shortcuts import attempts
 from upheld.checkers.linearizability.transitions import outcomes
@@ -56,6 +58,33 @@ def test_a_search_that_overlooks_an_order_names_the_history_to_send(monkeypatch)
     verdict = check_linearizability(History(told.columns, path="seen.jsonl"), "lossy-map", engine="pure")
     assert "brute force finds an order" in verdict.reason
     assert verdict.reason.endswith("with the history seen.jsonl")
+
+
+def counted(first, last):
+    """A counter is read as 5, somebody adds 2, and it is read again."""
+    reads = (f"1 invoke read\n1 ok read {each}" for each in (first, last))
+    return parse("0 invoke add 5\n0 ok add\n" + "\n0 invoke add 2\n0 ok add\n".join(reads))
+
+
+def test_a_story_that_begins_with_a_read_is_refuted_from_what_that_found(monkeypatch) -> None:
+    monkeypatch.setattr(attempts, "FEW", 0)
+    assert len(Linearizable("counter").check(counted(5, 8)).anomaly.operations) == 3
+    reduced = Reducer.reduced
+
+    def spoilt(self, place):
+        found = reduced(self, place)
+        return replace(found, kept=found.kept[:1] + found.kept[2:])
+
+    monkeypatch.setattr(Reducer, "reduced", spoilt)
+    with pytest.raises(Contradiction, match="brute force finds an order from there"):
+        Linearizable("counter").check(counted(5, 5))  # without the addition both reads are right
+
+
+def test_bounds_that_blame_a_right_read(monkeypatch) -> None:
+    monkeypatch.setattr(bounds, "SOME", 0)
+    monkeypatch.setattr(bounds._Sums, "_too_high", lambda *_: (3, 1))
+    with pytest.raises(Contradiction, match="the updates around that read add up to it"):
+        Linearizable("counter").check(counted(5, 7))
 
 
 @pytest.mark.parametrize(
