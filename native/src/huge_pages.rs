@@ -1,38 +1,65 @@
-//! Memory in huge pages where much is asked for, as numpy has it. A table of a million entries that lies in pages of 4 KB costs more
-//! in page faults and in looking pages up than in all that is computed with it.
+//! Memory in huge pages where much is asked for. A table of a million entries that lies in pages of 4 KB costs more in page faults
+//! and in looking pages up than in all that is computed with it.
 
 use std::alloc::{GlobalAlloc, Layout, System};
+use std::ptr::{copy_nonoverlapping, null_mut};
 
-/// So many bytes hold a whole huge page, wherever they begin.
-const MUCH: usize = 4 << 20;
+/// The size of a huge page. Linux lets a mapping of whole ones begin with one, so that it has no small pages at its edges.
+const HUGE: usize = 2 << 20;
 
 pub struct HugePages;
 
-// SAFETY: all is done by the system's allocator; the advice changes nothing that a program can see.
+/// The size of the mapping that such a block has for itself; None where it is left to the system's allocator.
+#[inline]
+fn mapping(size: usize, layout: Layout) -> Option<usize> {
+    (size >= HUGE && layout.align() <= 4096).then(|| size.next_multiple_of(HUGE))
+}
+
+// SAFETY: the layout of a block tells who gave it. A new mapping is zero, begins with a page, and overlaps nothing.
 unsafe impl GlobalAlloc for HugePages {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        advised(System.alloc(layout), layout.size())
+        mapping(layout.size(), layout).map_or_else(|| System.alloc(layout), |size| mapped(size))
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        advised(System.alloc_zeroed(layout), layout.size())
+        mapping(layout.size(), layout).map_or_else(|| System.alloc_zeroed(layout), |size| mapped(size))
     }
 
     unsafe fn realloc(&self, begin: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        advised(System.realloc(begin, layout, size), size)
+        match (mapping(layout.size(), layout), mapping(size, layout)) {
+            (None, None) => System.realloc(begin, layout, size),
+            (Some(old), Some(new)) => or_null(libc::mremap(begin.cast(), old, new, libc::MREMAP_MAYMOVE)),
+            _ => {
+                let moved = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
+                if !moved.is_null() {
+                    copy_nonoverlapping(begin, moved, size.min(layout.size()));
+                    self.dealloc(begin, layout);
+                }
+                moved
+            }
+        }
     }
 
     unsafe fn dealloc(&self, begin: *mut u8, layout: Layout) {
-        System.dealloc(begin, layout);
+        match mapping(layout.size(), layout) {
+            Some(size) => _ = libc::munmap(begin.cast(), size),
+            None => System.dealloc(begin, layout),
+        }
     }
 }
 
-/// The advice is for all pages that the block touches: a mapping that has it in part cannot grow without a copy.
-#[inline]
-unsafe fn advised(begin: *mut u8, size: usize) -> *mut u8 {
-    if size >= MUCH && !begin.is_null() {
-        let before = begin as usize % libc::sysconf(libc::_SC_PAGESIZE) as usize;
-        libc::madvise(begin.wrapping_sub(before).cast(), before + size, libc::MADV_HUGEPAGE);
+unsafe fn mapped(size: usize) -> *mut u8 {
+    let (access, kind) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+    let begin = or_null(libc::mmap(null_mut(), size, access, kind, -1, 0));
+    if !begin.is_null() {
+        libc::madvise(begin.cast(), size, libc::MADV_HUGEPAGE);
     }
     begin
+}
+
+fn or_null(mapping: *mut libc::c_void) -> *mut u8 {
+    if mapping == libc::MAP_FAILED {
+        return null_mut();
+    }
+    mapping.cast()
 }
