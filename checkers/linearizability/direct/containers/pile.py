@@ -39,7 +39,7 @@ class Pile:
             self._count(each, 1)
 
     def order(self) -> list[int]:
-        """The elements in order.
+        """The elements in order; what lies on one comes right after it.
 
         Raises:
             Clash: some contradict each other, since none of them can be below the others.
@@ -58,11 +58,10 @@ class Pile:
                 moment, element = found
                 self._alone[element].append(moment)
                 self._serve(self._looks[element], moment, free)
-            for element in free:
+            if free:
+                order.append(element := free.pop())
                 self._count(element, -1)
                 clear += self._alone[element]
-            order += free
-            free.clear()
         return order
 
     def _serve(self, among: range, moment: int, free: list[int]) -> None:

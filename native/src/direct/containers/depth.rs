@@ -98,7 +98,11 @@ impl Depth {
     fn settle(&mut self, mut node: usize) {
         while node > 1 {
             node /= 2;
+            let before = self.0[node].least;
             self.renew(node);
+            if self.0[node].least == before {
+                break;
+            }
         }
     }
 

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use rustc_hash::FxHashMap;
+
 use super::{Contents, Depth, Waiting, Window};
 use crate::direct::NEVER;
 
@@ -13,18 +15,18 @@ pub struct Pile<'a> {
     waiting: Waiting,
     /// Where all of them are, and the looks at each element.
     all: Range<usize>,
-    looks: Vec<Range<usize>>,
+    looks: Vec<Range<u32>>,
     /// How many operations on each element wait for their moment.
     left: Vec<u32>,
     /// When each operation takes effect; NEVER as long as it waits.
     pub moments: Vec<u32>,
     /// Moments at which each element is the only one.
-    alone: Vec<Vec<Window>>,
+    alone: FxHashMap<u32, Vec<Window>>,
 }
 
 impl<'a> Pile<'a> {
     pub fn new(contents: &'a Contents, elements: &[u32]) -> Self {
-        let mut operations = vec![];
+        let mut operations = Vec::with_capacity(2 * elements.len());
         for &each in elements {
             let element = &contents.elements[each as usize];
             operations.push((element.added, element.adder, each));
@@ -37,19 +39,19 @@ impl<'a> Pile<'a> {
             let begin = operations.len();
             let count = contents.looks(each as usize).len();
             operations.extend(contents.shows(each).take(count).map(|(show, window)| (window, show, each)));
-            looks[each as usize] = begin..operations.len();
+            looks[each as usize] = begin as u32..operations.len() as u32;
         }
-        let windows: Vec<Window> = operations.iter().map(|&(window, _, _)| window).collect();
+        let waiting = Waiting::new(operations.iter().map(|&(window, _, _)| window));
         let mut this = Self {
             contents,
             depth: Depth::new(contents),
             operations: operations.into_iter().map(|(_, operation, element)| (operation, element)).collect(),
-            waiting: Waiting::new(&windows),
+            waiting,
             all,
             looks,
             left: vec![0; contents.elements.len()],
             moments: vec![NEVER; contents.moments.windows.len()],
-            alone: vec![vec![]; contents.elements.len()],
+            alone: FxHashMap::default(),
         };
         this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.left[element as usize] += 1);
         elements.iter().for_each(|&each| this.count(each, 1));
@@ -57,6 +59,8 @@ impl<'a> Pile<'a> {
     }
 
     /// These elements in order; or those that contradict each other, since none of them can be below the others.
+    ///
+    /// What lies on an element comes right after it, so that the work stays in one part of the history, and in the processor's cache.
     pub fn order(&mut self, elements: &[u32]) -> Result<Vec<u32>, Vec<u32>> {
         let (mut order, mut clear, mut free) = (Vec::with_capacity(elements.len()), vec![], vec![]);
         while order.len() < elements.len() {
@@ -68,12 +72,13 @@ impl<'a> Pile<'a> {
                     return Err(elements.iter().copied().filter(|&each| self.left[each as usize] > 0).collect());
                 };
                 let moment = Window { first: moment, last: moment };
-                self.alone[element as usize].push(moment);
-                self.serve(self.looks[element as usize].clone(), moment, &mut free);
+                self.alone.entry(element).or_default().push(moment);
+                let looks = &self.looks[element as usize];
+                self.serve(looks.start as usize..looks.end as usize, moment, &mut free);
             }
-            for element in free.drain(..) {
+            if let Some(element) = free.pop() {
                 self.count(element, -1);
-                clear.append(&mut self.alone[element as usize]);
+                clear.extend(self.alone.remove(&element).into_iter().flatten());
                 order.push(element);
             }
         }

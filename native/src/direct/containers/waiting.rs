@@ -12,14 +12,14 @@ pub struct Waiting {
 }
 
 impl Waiting {
-    pub fn new(windows: &[Window]) -> Self {
+    pub fn new(windows: impl ExactSizeIterator<Item = Window> + Clone) -> Self {
         let size = windows.len().next_power_of_two();
         let mut last = vec![0; 2 * size];
-        windows.iter().zip(&mut last[size..]).for_each(|(window, last)| *last = window.last + 1);
+        windows.clone().zip(&mut last[size..]).for_each(|(window, last)| *last = window.last + 1);
         for node in (1..size).rev() {
             last[node] = last[2 * node].max(last[2 * node + 1]);
         }
-        Self { first: windows.iter().map(|window| window.first).collect(), last }
+        Self { first: windows.map(|window| window.first).collect(), last }
     }
 
     /// Takes the first of these windows that meets a stretch of moments, and tells the first that they share. They have to be in
