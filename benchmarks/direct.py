@@ -3,8 +3,9 @@
     python benchmarks/direct.py [OBJECT ...] [--operations 100000 1000000] [--clients 8 64] [--pending 0]
 
 Makes the histories of each row in a process of its own, and decides them in turn, so that a busy machine slows all alike. The table
-has the processor time from events in memory to a verdict with its witness: the best of five. Beside it stands how many times as much
-the longer histories need, and by how much the peak of memory rises for the longest.
+has the processor time from events in memory to a verdict with its witness: the median of nine, since a short run is more likely than
+a long one to be the best by luck. Beside it stands how many times as much the longer histories need, and by how much the peak of memory
+rises for the longest.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
+from statistics import median
 from typing import Any, Final
 
 from honest import SUBJECTS, honest
@@ -28,7 +30,7 @@ from upheld.specs.generation import Order, generate
 from upheld.specs.model import Model
 from upheld.specs.objects.registry import MODELS
 
-REPEATS: Final = 5
+REPEATS: Final = 9
 GENERATED: Final = (
     *("register", "queue", "stack", "priority-queue", "bag"),
     *("mutex", "semaphore", "unique-ids"),
@@ -56,7 +58,7 @@ def measured(name: str, lengths: Sequence[int], clients: int, pending: int) -> t
     Path("/proc/self/clear_refs").write_text("5")  # the peak is counted from here
     before = peak()
     rounds = [[seconds(name, *case) for case in cases] for _ in range(REPEATS)]
-    return [*map(min, zip(*rounds, strict=True))], peak() - before
+    return [*map(median, zip(*rounds, strict=True))], peak() - before
 
 
 def seconds(name: str, model: Model[Any], history: History) -> float:
