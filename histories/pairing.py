@@ -52,14 +52,9 @@ def pair(columns: Columns, *, places: Rows, where: Where) -> Pairing:
     if np.any(began[1:] < began[:-1]):
         order = np.argsort(began, kind="stable")
         invocation, completion, began = invocation[order], completion[order], began[order]
-    known = (completion != ABSENT) & (columns.kind[completion] != _INFO)
-    return Pairing(
-        invocation=invocation,
-        completion=completion,
-        began=began,
-        ended=np.where(known, places[completion], ABSENT),
-        remarks=turns.remarks,
-    )
+    ended = places[completion]
+    ended[(completion == ABSENT) | (columns.kind[completion] == _INFO)] = ABSENT
+    return Pairing(invocation=invocation, completion=completion, began=began, ended=ended, remarks=turns.remarks)
 
 
 def nil_reads(columns: Columns, pairing: Pairing) -> npt.NDArray[np.bool_]:
@@ -121,4 +116,5 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
 
 def times_go_back(times: Rows) -> bool:
     """Whether an event has an earlier time than one in a line before it."""
-    return bool(np.any(np.diff(times[times != NO_TIME]) < 0))
+    known = times if np.all(is_known := times != NO_TIME) else times[is_known]
+    return bool(np.any(known[1:] < known[:-1]))

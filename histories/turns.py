@@ -112,7 +112,8 @@ def _counted(process: Process, what: str, times: Counter[Process]) -> str:
 
 def must_match(columns: Columns, invocation: Rows, completion: Rows, where: Where) -> None:
     """A completion repeats the action of its invocation, and its key or none; an ok read says what it read."""
-    begins, ends = invocation, np.where(completion == ABSENT, invocation, completion)  # an invocation matches itself
+    begins, is_open = invocation, completion == ABSENT
+    ends = np.where(is_open, begins, completion) if is_open.any() else completion  # an invocation matches itself
     other_action = columns.action[begins] != columns.action[ends]
     key = columns.key[ends]
     other_key = (key != ABSENT) & (key != columns.key[begins])

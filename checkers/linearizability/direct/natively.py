@@ -39,7 +39,7 @@ def _share(columns: ToldColumns, kind: str, count: int, which: int) -> list[Answ
     rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == which)
     answers: list[Any] = native.core.decide_directly(
         kind,
-        (columns.object[rows] // count, len(columns.keys[which::count])),
+        (columns.object if count == 1 else columns.object[rows] // count, len(columns.keys[which::count])),
         columns.deed[rows],
         (columns.first[rows], columns.second[rows], columns.answer[rows]),
         (columns.began[rows], columns.ended[rows], columns.failed[rows]),

@@ -94,7 +94,8 @@ class Settled:
     @property
     def observed(self) -> list[int]:
         """For each object that is settled: how many answers could have been others."""
-        count = np.bincount(self._columns.object[self._columns.tells], minlength=self.shards)
+        tells = self._columns.tells
+        count = [tells.sum()] if self.shards == 1 else np.bincount(self._columns.object[tells], minlength=self.shards)
         return [int(count[number]) for number in range(self.shards) if self.orders[number] is not None]
 
     def method_with(self, searched: int, how: str) -> str:
@@ -110,7 +111,7 @@ class Settled:
     @cached_property
     def shards(self) -> int:
         """How many objects have operations that may have taken effect."""
-        return int(self._columns.object[~self._columns.failed].max(initial=-1)) + 1
+        return int(self._columns.object.max(initial=-1, where=~self._columns.failed)) + 1
 
     @property
     def counts(self) -> dict[str, int]:

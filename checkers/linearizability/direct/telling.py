@@ -9,7 +9,7 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ....histories.columns import ABSENT, CODES, numbered
+from ....histories.columns import ABSENT, CODES, Codes, numbered
 from ....histories.event import Kind
 from ....histories.history import History
 from ....histories.values import Value
@@ -64,8 +64,8 @@ class _Telling:
         if np.any((self.kind == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
             raise Unfit  # a crash cut it off
         self.action = self.events.action[begins]
-        self.argument = self.events.value[begins].astype(np.int64)
-        self.result = np.where(self.is_ok, self.events.value[ends], ABSENT).astype(np.int64)
+        self.argument = self.events.value[begins]
+        self.result = self.events.value[ends]
         self.values, self.size = ValueCodes(self.events.values, acts.start), acts.size
         self.deeds = {code: self._deed(code, acts, deeds) for code in np.flatnonzero(np.bincount(self.action)).tolist()}
 
@@ -83,15 +83,12 @@ class _Telling:
         for action, deed in sorted(self.deeds.items(), key=lambda each: each[1].answer in {Told.LIST, Told.TEXT}):
             rows = np.flatnonzero(self.action == action)
             number[rows] = deed.number
-            first[rows], second[rows] = self._given(deed, rows)
+            self._give(deed, rows, first, second)
             ok = rows[self.is_ok[rows]]
             answer[ok] = self._answered(self.events.actions[action], deed, ok)
             tells[ok] = deed.answer is not Told.NOTHING
         has_failed = self.kind == CODES[Kind.FAIL]
-        by_outcome = np.argsort(has_failed, kind="stable")
-        keys, numbers = numbered(self.events.key[self.pairing.invocation][by_outcome])
-        place = np.empty_like(numbers)
-        place[by_outcome] = numbers
+        keys, place = _objects(self.events.key[self.pairing.invocation], has_failed)
         return ToldColumns(
             object=place,
             keys=keys,
@@ -99,8 +96,8 @@ class _Telling:
             first=self.values.placed(first),
             second=second,
             answer=self.values.placed(answer),
-            began=self.pairing.began.astype(np.int64),
-            ended=self.pairing.ended.astype(np.int64),
+            began=self.pairing.began.astype(np.int64, copy=False),
+            ended=self.pairing.ended.astype(np.int64, copy=False),
             failed=has_failed,
             values=self.values.count,
             lists=self.values.lists,
@@ -108,18 +105,21 @@ class _Telling:
             tells=tells,
         )
 
-    def _given(self, deed: Deed, rows: Integers) -> tuple[Integers, Integers]:
-        argument = self.argument[rows]
+    def _give(self, deed: Deed, rows: Integers, first: Integers, second: Integers) -> None:
+        """Fill in what these rows were given. A column that nobody writes to takes no memory."""
+        argument = self.argument[rows].astype(np.int64)
         if deed.argument is Told.PAIR:
-            return self.values.pairs(argument)
-        if deed.argument is Told.RANKED:
-            return self.values.told(Told.ELEMENT, argument), self.values.ranks(argument)
-        process = self.events.process[self.pairing.invocation[rows]].astype(np.int64)
-        return self.values.told(deed.argument, argument), -1 - process if deed.by_process else np.zeros_like(argument)
+            first[rows], second[rows] = self.values.pairs(argument)
+        elif deed.argument is Told.RANKED:
+            first[rows], second[rows] = self.values.told(Told.ELEMENT, argument), self.values.ranks(argument)
+        elif deed.argument is not Told.NOTHING:
+            first[rows] = self.values.told(deed.argument, argument)
+        if deed.by_process:
+            second[rows] = -1 - self.events.process[self.pairing.invocation[rows]]
 
     def _answered(self, action: str, deed: Deed, rows: Integers) -> Integers:
         """What was answered; where an acknowledgement stands for an answer, what that is."""
-        result = self.result[rows]
+        result = self.result[rows].astype(np.int64)
         is_silent = result == ABSENT
         if action not in self.known:
             return self.values.told(deed.answer, result) if not is_silent.any() else unfit()
@@ -129,6 +129,17 @@ class _Telling:
             how = Told.EMPTY if deed.answer is Told.NOTHING else deed.answer  # it says nothing, or what nobody answers
             found[~is_silent] = self.values.told(how, result[~is_silent])
         return found
+
+
+def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, Integers]:
+    """The code of each object's key, and the number of each operation's object."""
+    if np.all(key == key[:1]):
+        return key[:1].astype(np.int64), np.zeros(len(key), dtype=np.int64)
+    by_outcome = np.argsort(has_failed, kind="stable")
+    keys, numbers = numbered(key[by_outcome])
+    place = np.empty_like(numbers)
+    place[by_outcome] = numbers
+    return keys, place
 
 
 def _acknowledged(told: Told, answer: Value) -> int:

@@ -26,6 +26,9 @@ NUMBER_MAX: Final = 2**31
 LISTS: Final = 2**40
 """Lists are counted from here until it is known how many values there are."""
 
+BATCH: Final = 1 << 12
+"""So many values are looked at in one go, so that they stay in the processor's cache."""
+
 NOWHERE: Final = -2
 """The code of a value that the history does not have."""
 
@@ -69,7 +72,7 @@ class ValueCodes:
             case Told.ONE:
                 return self._each(codes, lambda distinct: _ones(self._of(distinct)))
             case Told.NUMBER:
-                return self._each(codes, lambda distinct: _numbers(self._of(distinct)))
+                return self._each(codes, self._as_numbers)
             case Told.YES:
                 return self._each(codes, lambda distinct: _yes(self._of(distinct)))
             case Told.LIST | Told.TEXT:
@@ -104,13 +107,16 @@ class ValueCodes:
         return 1 + len(self._values if self._table is None else self._table.values)
 
     def placed(self, told: Integers) -> Integers:
-        """The same, with lists behind the codes of all values; when everything is told."""
-        return np.where(told >= LISTS, told - LISTS + self.count, told) if self._lists else told
+        """The same array, now with lists behind the codes of all values; when everything is told."""
+        return np.subtract(told, LISTS - self.count, out=told, where=told >= LISTS) if self._lists else told
 
     @property
     def lists(self) -> Lists:
         """All that were told."""
         return joined(self._lists)
+
+    def _as_numbers(self, codes: Integers) -> Integers:
+        return np.concatenate([_numbers(self._of(some)) for some in np.array_split(codes, 1 + len(codes) // BATCH)])
 
     def _listed(self, lists: Lists) -> Integers:
         before = sum(each.size for each in self._lists)
