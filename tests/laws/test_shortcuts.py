@@ -235,6 +235,10 @@ def test_a_right_cache_of_many_clients_is_upheld(size, clients, pending, tmp_pat
     assert isinstance(Linearizable(steps_max=500_000).check(generated(tmp_path, model="lru-cache", **asked)), Upheld)
 
 
+def test_a_cache_that_never_answers_proves_nothing(tmp_path) -> None:
+    assert check_linearizability(generated(tmp_path, **CACHE, operations=300, pending=1.0)).is_vacuous
+
+
 def test_a_cache_that_is_left_open_is_not_refuted_for_what_a_register_may_not_do(tmp_path) -> None:
     assert word(check_linearizability(generated(tmp_path, **CACHE), steps_max=10)) == "undecided"
 

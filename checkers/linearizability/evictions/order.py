@@ -39,4 +39,5 @@ def order_of(timetable: Timetable, room: int, deeds: npt.NDArray[np.uint32]) -> 
         times += [now] * (len(order) - len(times))
     order += (each for of in sorted({*key}) for each in ready(MISS, of, NEVER))
     times += [NEVER] * (len(order) - len(times))
-    return np.take(order, np.argsort(np.minimum(times, np.take(due, order)), kind="stable"))
+    placed = np.array(order, dtype=np.int64)
+    return placed[np.argsort(np.minimum(times, np.take(due, placed)), kind="stable")]
