@@ -184,6 +184,12 @@ def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(or
     assert len(verdict.anomaly.operations) <= 4
 
 
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+def test_an_append_that_nobody_answered_is_mended_where_it_was_seen_however_long_ago(tmp_path) -> None:
+    history = generated(tmp_path, model="kv", operations=50_000, processes=64, pending=0.2)
+    assert isinstance(Linearizable().check(history), Upheld)
+
+
 @pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
 def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
     model = MODELS[name](WORKLOADS[name].initial)

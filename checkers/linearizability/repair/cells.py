@@ -85,21 +85,25 @@ class PlayedCells:
                 at -= 1
             rival, _, appended = writes[at]
             keys = [*((APPENDS, cell, part) for _, part in parts), (LEAVES, cell, value)]
-            self._to_part(rival, reader, keys, remedies)
+            self._to_part(rival, reader, keys, lineup.ended[each], remedies)
             wishes += [(rival, before, at - 1) for before, part in parts if part == appended]
 
     def _to_miss(self, reader: int, cell: int, remedies: Remedies) -> None:
+        until = remedies.lineup.ended[reader]
         for rival, _, appended in reversed(self._writes[cell]):
-            self._to_part(rival, reader, [cell], remedies)
+            self._to_part(rival, reader, [cell], until, remedies)
             if appended is None:
                 break
             reader = rival
 
-    def _to_part(self, rival: int, reader: int, keys: Sequence[Hashable], remedies: Remedies) -> None:
-        """The reader comes before the rival, or a writer of one of these keys between them."""
+    def _to_part(self, rival: int, reader: int, keys: Sequence[Hashable], until: int, remedies: Remedies) -> None:
+        """The reader comes before the rival, or a writer of one of these keys between them.
+
+        An append reads for whoever sees what it left, and that one ended `until`, even if nobody answered the append.
+        """
         if rival != NONE:
             remedies.defer(rival, reader)
-        times = 0 if rival == NONE else remedies.lineup.began[rival], remedies.lineup.ended[reader]
+        times = 0 if rival == NONE else remedies.lineup.began[rival], min(remedies.lineup.ended[reader], until)
         for key in keys:
             for writer in self._writers.open(key, times, remedies):
                 remedies.toll = CHOOSY if self._facts[writer][0][0] == FINDS else 0

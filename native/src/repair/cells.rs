@@ -69,7 +69,7 @@ impl<'a> Cells<'a> {
     /// How the reader could find this value in the cell.
     fn to_find(&self, reader: u32, cell: i64, value: i64, lineup: &Lineup, remedies: &mut Remedies) {
         let writes = &self.writes[&cell];
-        let mut wishes = vec![(reader, value, writes.len() - 1)];
+        let (mut wishes, until) = (vec![(reader, value, writes.len() - 1)], lineup.ended(reader));
         while let Some((reader, value, mut at)) = wishes.pop() {
             let parts = self.joins.parts.get(&value).map_or(&[][..], Vec::as_slice);
             while at > 0
@@ -82,7 +82,7 @@ impl<'a> Cells<'a> {
             }
             let (rival, _, appended) = writes[at];
             let keys = parts.iter().map(|&(_, part)| key(APPENDS, cell, part)).chain([key(LEAVES, cell, value)]);
-            self.to_part(rival, reader, keys, lineup, remedies);
+            self.to_part(rival, (reader, until), keys, lineup, remedies);
             let fitting = parts.iter().filter(|&&(_, part)| appended == Some(part));
             wishes.extend(fitting.map(|&(before, _)| (rival, before, at - 1)));
         }
@@ -90,8 +90,9 @@ impl<'a> Cells<'a> {
 
     /// How the reader could find anything else than what the cell holds.
     fn to_miss(&self, mut reader: u32, cell: i64, lineup: &Lineup, remedies: &mut Remedies) {
+        let until = lineup.ended(reader);
         for &(rival, _, appended) in self.writes[&cell].iter().rev() {
-            self.to_part(rival, reader, [key(MISSES, cell, 0)], lineup, remedies);
+            self.to_part(rival, (reader, until), [key(MISSES, cell, 0)], lineup, remedies);
             if appended.is_none() {
                 break;
             }
@@ -99,16 +100,16 @@ impl<'a> Cells<'a> {
         }
     }
 
-    /// The reader comes before the rival, or a writer of one of these keys between them.
+    /// The reader comes before the rival, or a writer of one of these keys between them, by `until`.
     fn to_part(
         &self,
         rival: u32,
-        reader: u32,
+        (reader, until): (u32, u32),
         keys: impl IntoIterator<Item = i64>,
         lineup: &Lineup,
         remedies: &mut Remedies,
     ) {
-        let mut times = (0, lineup.ended(reader));
+        let mut times = (0, lineup.ended(reader).min(until));
         if rival != NONE {
             remedies.defer(lineup, rival, reader);
             times.0 = lineup.began(rival);
