@@ -76,7 +76,7 @@ def configurations(values: int, pending: int) -> str:
 def seconds(name: str, pending: int) -> str:
     """The processor time that a history takes to be decided without a search."""
     with ProcessPoolExecutor(1) as alone:
-        return f"{alone.submit(measured, name, DIRECT_OPERATIONS, 8, pending).result()[0]:.3f}"
+        return f"{alone.submit(measured, name, [DIRECT_OPERATIONS], 8, pending).result()[0][0]:.3f}"
 
 
 def main() -> None:
