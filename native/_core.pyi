@@ -7,6 +7,7 @@ import numpy as np
 import numpy.typing as npt
 
 _Column: TypeAlias = npt.NDArray[np.int64]
+_Narrow: TypeAlias = npt.NDArray[np.int32]
 _Columns: TypeAlias = tuple[_Column, _Column, _Column, int]
 _Answer: TypeAlias = tuple[npt.NDArray[np.uint32] | None, int, int | None, bool, list[int]]
 _Table: TypeAlias = npt.NDArray[np.int64]
@@ -44,12 +45,13 @@ def search_model(
 ) -> list[_Answer]: ...
 def decide_directly(
     algorithm: str,
-    objects: tuple[_Column, int],
+    objects: tuple[_Narrow, int],
     deed: npt.NDArray[np.uint8],
-    told: tuple[_Column, _Column, _Column],
+    told: tuple[_Narrow, _Narrow, _Narrow],
     spans: tuple[_Column, _Column, npt.NDArray[np.bool_]],
-    lists: tuple[_Column, _Column, int, int],
+    lists: tuple[_Narrow, _Column, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32] | None, int | None] | None]: ...
+def element_codes(values: tuple[object, ...], added: _Column, answers: _Column) -> tuple[_Narrow, _Column] | None: ...
 def element_places(values: tuple[object, ...], added: _Column, answers: _Column) -> tuple[_Column, _Column] | None: ...
 def code_lines(
     text: bytes, start: tuple[int, int], notation: str, answers: bool, observes: bool, tables: Sequence[Texts]
@@ -84,4 +86,4 @@ def causal_views(
     keys: int,
     readers: tuple[_Column, _Column, _Column],
 ) -> list[tuple[_Column, list[int] | None]]: ...
-def split_texts(values: tuple[object, ...], parts: _Column, texts: _Column) -> tuple[_Column, _Column] | None: ...
+def split_texts(values: tuple[object, ...], parts: _Column, texts: _Column) -> tuple[_Narrow, _Column] | None: ...

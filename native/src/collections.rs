@@ -2,32 +2,38 @@
 
 use rustc_hash::FxHashMap;
 
-/// Where each element of each answer stands among what was added, and where those of each answer begin, with the end.
+/// So many elements are fetched before they are looked up: the processor then waits for several at once.
+const BATCH: usize = 1 << 10;
+
+/// What `tell` says of the place of each element of each answer among what was added, and where those of each answer
+/// begin, with the end.
 ///
 /// None where an element is none (an iterator says so with None), was never added, or added twice, or shown twice by one
 /// answer, and for 2^32 of either. O(added + elements).
-pub fn places<Answer: Iterator<Item = Option<i64>>>(
+pub fn places<Answer: Iterator<Item = Option<i64>>, Told>(
     added: impl Iterator<Item = Option<i64>>,
     answers: impl Iterator<Item = Option<Answer>>,
-) -> Option<(Vec<i64>, Vec<i64>)> {
+    tell: impl Fn(u32) -> Told,
+) -> Option<(Vec<Told>, Vec<i64>)> {
     let added = added.collect::<Option<Vec<_>>>()?;
     let index = Index::new(&added)?;
-    let (mut elements, mut starts) = (Vec::new(), vec![0]);
-    for answer in answers {
-        for element in answer? {
-            elements.push(element?);
+    let (mut elements, mut starts, mut batch) = (Vec::new(), vec![0], Vec::with_capacity(BATCH));
+    let mut shown_by = vec![0; added.len()]; // the last answer that showed it, from 1
+    for (number, answer) in (1u32..).zip(answers) {
+        let mut answer = answer?.peekable();
+        while answer.peek().is_some() {
+            for element in answer.by_ref().take(BATCH) {
+                batch.push(element?);
+            }
+            for element in batch.drain(..) {
+                let place = index.place(element)?;
+                if std::mem::replace(&mut shown_by[place as usize], number) == number {
+                    return None;
+                }
+                elements.push(tell(place));
+            }
         }
         starts.push(elements.len() as i64);
-    }
-    let mut shown_by = vec![0; added.len()]; // the last answer that showed it, from 1
-    for (number, bounds) in (1u32..).zip(starts.windows(2)) {
-        for element in &mut elements[bounds[0] as usize..bounds[1] as usize] {
-            let place = index.place(*element)?;
-            if std::mem::replace(&mut shown_by[place as usize], number) == number {
-                return None;
-            }
-            *element = i64::from(place);
-        }
     }
     Some((elements, starts))
 }

@@ -31,7 +31,7 @@ mod _core {
     #[pymodule_export]
     use crate::bindings::causality::{causal_conflicts, Precedence};
     #[pymodule_export]
-    use crate::bindings::collections::element_places;
+    use crate::bindings::collections::{element_codes, element_places};
     #[pymodule_export]
     use crate::bindings::direct::decide_directly;
     #[pymodule_export]

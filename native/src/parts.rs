@@ -7,16 +7,16 @@ use rustc_hash::FxHashMap;
 /// So many parts are recent ones at least; they stay in the processor's cache.
 const RECENT: usize = 1 << 11;
 
-type Part<'a> = (&'a [u8], i64);
+type Part<'a> = (&'a [u8], i32);
 
 /// The codes of the parts of each text, one text after the other, and where each begins, with the end.
 ///
 /// A text that is not made of these parts has its own code alone. None where a part is empty or begins with another one, so
 /// that nobody can tell. O(characters * distinct sizes of parts); a text that begins with the one before is read from there.
 pub fn split<'a>(
-    parts: impl Iterator<Item = (&'a str, i64)>,
-    texts: impl Iterator<Item = (&'a str, i64)>,
-) -> Option<(Vec<i64>, Vec<i64>)> {
+    parts: impl Iterator<Item = (&'a str, i32)>,
+    texts: impl Iterator<Item = (&'a str, i32)>,
+) -> Option<(Vec<i32>, Vec<i64>)> {
     let all: Vec<Part> = parts.map(|(part, code)| (part.as_bytes(), code)).collect();
     let (mut parts, mut coming) = (Parts::of(&all)?, all.iter().peekable());
     let (mut elements, mut starts) = (vec![], vec![0]);
@@ -53,9 +53,9 @@ struct Parts<'a> {
     /// looked up than the right one.
     sizes: Vec<(usize, [bool; 256])>,
     /// The latest, and those before them. Codes are given as values come up, and what is new in a text was mostly added just before.
-    recent: [FxHashMap<&'a [u8], i64>; 2],
+    recent: [FxHashMap<&'a [u8], i32>; 2],
     /// Of all; made when one is looked for that is not recent.
-    codes: OnceCell<FxHashMap<&'a [u8], i64>>,
+    codes: OnceCell<FxHashMap<&'a [u8], i32>>,
 }
 
 impl<'a> Parts<'a> {
@@ -82,13 +82,13 @@ impl<'a> Parts<'a> {
     }
 
     /// The size and the code of the part that a text begins with.
-    fn first_of(&self, text: &[u8]) -> Option<(usize, i64)> {
+    fn first_of(&self, text: &[u8]) -> Option<(usize, i32)> {
         let sizes = self.sizes.iter().take_while(|(size, _)| *size <= text.len());
         let mut sizes = sizes.filter(|(size, ends)| ends[usize::from(text[size - 1])]);
         sizes.find_map(|&(size, _)| Some((size, self.code(&text[..size])?)))
     }
 
-    fn code(&self, part: &[u8]) -> Option<i64> {
+    fn code(&self, part: &[u8]) -> Option<i32> {
         let recent = self.recent.iter().find_map(|codes| codes.get(part));
         recent.or_else(|| self.codes.get_or_init(|| self.all.iter().copied().collect()).get(part)).copied()
     }

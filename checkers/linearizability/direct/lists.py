@@ -10,11 +10,14 @@ import numpy.typing as npt
 
 Integers = npt.NDArray[np.int64]
 
+Narrow = npt.NDArray[np.int32]
+"""What there is one of for each operation or element. A long history costs more in fresh memory than in all that is computed."""
+
 
 class Lists(NamedTuple):
     """The elements of lists by their codes, one list after the other, and where each list begins, with the end."""
 
-    elements: Integers
+    elements: Narrow
     starts: Integers
 
     def of(self, number: int) -> list[int]:
@@ -34,4 +37,4 @@ def joined(many: Sequence[Lists]) -> Lists:
         return many[0]
     sizes = [np.diff(each.starts) for each in many]
     starts = np.cumsum(np.concatenate([np.zeros(1, dtype=np.int64), *sizes]))
-    return Lists(np.concatenate([np.zeros(0, dtype=np.int64), *(each.elements for each in many)]), starts)
+    return Lists(np.concatenate([np.zeros(0, dtype=np.int32), *(each.elements for each in many)]), starts)

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 import numpy as np
 
 from .containers import TAKE
+from .lists import Integers
 from .operations import NULL, Deed, Told
 from .telling import ToldColumns
-from .values import Integers
 
 
 def with_origins(columns: ToldColumns, deeds: Iterable[Deed], rows: Integers, core: Iterable[int]) -> list[int]:

@@ -35,7 +35,7 @@ def split_texts_twin(values: Sequence[Value], parts: Integers, texts: Integers) 
         return None
     found = [_split(str(values[code]), codes, sizes) or [code] for code in texts.tolist()]
     elements = [element for each in found for element in each]
-    return Lists(np.array(elements, dtype=np.int64), np.cumsum([0, *map(len, found)], dtype=np.int64))
+    return Lists(np.array(elements, dtype=np.int32), np.cumsum([0, *map(len, found)], dtype=np.int64))
 
 
 def _split(text: str, codes: Mapping[str, int], sizes: Sequence[int]) -> list[int] | None:

@@ -14,9 +14,9 @@ from ....histories.event import Kind
 from ....histories.history import History
 from ....histories.values import Value
 from ....specs.model import ActsAs, Model, acknowledgements
-from .lists import Lists
+from .lists import Integers, Lists, Narrow
 from .operations import Deed, Told
-from .values import Integers, Unfit, ValueCodes, unfit
+from .values import Unfit, ValueCodes, unfit
 
 
 class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
@@ -28,13 +28,13 @@ class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
     values; n, where a number stands for itself, as -1 - n. Where an operation ended that nobody completed there stands -1.
     """
 
-    object: Integers
+    object: Narrow
     keys: Integers
     """The code of each object's key."""
     deed: npt.NDArray[np.uint8]
-    first: Integers
-    second: Integers
-    answer: Integers
+    first: Narrow
+    second: Narrow
+    answer: Narrow
     began: Integers
     ended: Integers
     failed: npt.NDArray[np.bool_]
@@ -64,8 +64,8 @@ class _Telling:
         if np.any((self.kind == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
             raise Unfit  # a crash cut it off
         self.action = self.events.action[begins]
-        self.argument = self.events.value[begins]
-        self.result = self.events.value[ends]
+        self.argument = self.events.value[begins].astype(np.int32, copy=False)
+        self.result = self.events.value[ends].astype(np.int32, copy=False)
         self.values, self.size = ValueCodes(self.events.values, acts.start), acts.size
         self.deeds = {code: self._deed(code, acts, deeds) for code in np.flatnonzero(np.bincount(self.action)).tolist()}
 
@@ -78,7 +78,7 @@ class _Telling:
     def columns(self) -> ToldColumns:
         """Everything, deed by deed."""
         count = len(self.pairing)
-        first, second, answer = (np.zeros(count, dtype=np.int64) for _ in range(3))
+        first, second, answer = (np.zeros(count, dtype=np.int32) for _ in range(3))
         number, tells = np.zeros(count, dtype=np.uint8), np.zeros(count, dtype=np.bool_)
         for action, deed in sorted(self.deeds.items(), key=lambda each: each[1].answer in {Told.LIST, Told.TEXT}):
             rows = np.flatnonzero(self.action == action)
@@ -105,9 +105,9 @@ class _Telling:
             tells=tells,
         )
 
-    def _give(self, deed: Deed, rows: Integers, first: Integers, second: Integers) -> None:
+    def _give(self, deed: Deed, rows: Integers, first: Narrow, second: Narrow) -> None:
         """Fill in what these rows were given. A column that nobody writes to takes no memory."""
-        argument = self.argument[rows].astype(np.int64)
+        argument = self.argument[rows]
         if deed.argument is Told.PAIR:
             first[rows], second[rows] = self.values.pairs(argument)
         elif deed.argument is Told.RANKED:
@@ -117,27 +117,27 @@ class _Telling:
         if deed.by_process:
             second[rows] = -1 - self.events.process[self.pairing.invocation[rows]]
 
-    def _answered(self, action: str, deed: Deed, rows: Integers) -> Integers:
+    def _answered(self, action: str, deed: Deed, rows: Integers) -> Narrow:
         """What was answered; where an acknowledgement stands for an answer, what that is."""
-        result = self.result[rows].astype(np.int64)
+        result = self.result[rows]
         is_silent = result == ABSENT
         if action not in self.known:
             return self.values.told(deed.answer, result) if not is_silent.any() else unfit()
         is_silent |= result == self.argument[rows]
-        found = np.full(len(rows), _acknowledged(deed.answer, self.known[action]))
+        found = np.full(len(rows), _acknowledged(deed.answer, self.known[action]), dtype=np.int32)
         if not is_silent.all():
             how = Told.EMPTY if deed.answer is Told.NOTHING else deed.answer  # it says nothing, or what nobody answers
             found[~is_silent] = self.values.told(how, result[~is_silent])
         return found
 
 
-def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, Integers]:
+def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, Narrow]:
     """The code of each object's key, and the number of each operation's object."""
     if np.all(key == key[:1]):
-        return key[:1].astype(np.int64), np.zeros(len(key), dtype=np.int64)
+        return key[:1].astype(np.int64), np.zeros(len(key), dtype=np.int32)
     by_outcome = np.argsort(has_failed, kind="stable")
     keys, numbers = numbered(key[by_outcome])
-    place = np.empty_like(numbers)
+    place = np.empty(len(key), dtype=np.int32)
     place[by_outcome] = numbers
     return keys, place
 

@@ -11,19 +11,17 @@ import numpy as np
 import numpy.typing as npt
 
 from .... import native
-from ....histories.columns import ABSENT, Table
+from ....histories.columns import ABSENT, Codes, Table
 from ....histories.values import Value, same
 from ....specs.objects.bag import priority
-from .lists import Lists, joined
+from .lists import Integers, Lists, Narrow, joined
 from .operations import Told
 from .parts import split_texts
-
-Integers = npt.NDArray[np.int64]
 
 NUMBER_MAX: Final = 2**31
 """Numbers from this one on are left to the search."""
 
-LISTS: Final = 2**40
+LISTS: Final = 2**30
 """Lists are counted from here until it is known how many values there are."""
 
 BATCH: Final = 1 << 12
@@ -49,10 +47,10 @@ class ValueCodes:
         self._null = place_of(None, values)
         self._first = self._null if start is None else place_of(start, values)
         self._table: Table | None = None
-        self._given: list[Integers] = []
+        self._given: list[Narrow] = []
         self._lists: list[Lists] = []
 
-    def told(self, how: Told, codes: Integers) -> Integers:
+    def told(self, how: Told, codes: Narrow) -> Narrow:
         """What has these codes in the history; ABSENT is null.
 
         Raises:
@@ -80,7 +78,7 @@ class ValueCodes:
                 return self._each(codes, lambda distinct: self._listed(tell(distinct)))
         raise Unfit
 
-    def pairs(self, codes: Integers) -> tuple[Integers, Integers]:
+    def pairs(self, codes: Narrow) -> tuple[Narrow, Narrow]:
         """The first and the second of each pair.
 
         Raises:
@@ -93,7 +91,7 @@ class ValueCodes:
         first, second = (self._coded(self._codes([pair[at] for pair in pairs])) for at in range(2))
         return first[place], second[place]
 
-    def ranks(self, codes: Integers) -> Integers:
+    def ranks(self, codes: Narrow) -> Narrow:
         """The places of elements in the order of their priorities, as numbers; those of the same priority share one.
 
         Raises:
@@ -106,7 +104,7 @@ class ValueCodes:
         """How many codes of values there are."""
         return 1 + len(self._values if self._table is None else self._table.values)
 
-    def placed(self, told: Integers) -> Integers:
+    def placed(self, told: Narrow) -> Narrow:
         """The same array, now with lists behind the codes of all values; when everything is told."""
         return np.subtract(told, LISTS - self.count, out=told, where=told >= LISTS) if self._lists else told
 
@@ -131,15 +129,14 @@ class ValueCodes:
             raise Unfit
         sizes = np.zeros(len(codes), dtype=np.int64)
         sizes[~is_start] = np.diff(found.starts)
-        return Lists(found.elements + 1, np.append(0, sizes.cumsum()))
+        return Lists(np.add(found.elements, 1, out=found.elements), np.append(0, sizes.cumsum()))
 
     def _elements(self, codes: Integers) -> Lists:
         """The elements of these lists; null has none, unless there was something else at first."""
         if native.core is not None and not self._is_null(codes).any():
-            added = self._added()
-            found = native.core.element_places(tuple(self._values), added, codes)
+            found = native.core.element_codes(tuple(self._values), self._added(), codes)
             if found is not None:
-                return Lists((added + 1)[found[0]], found[1])
+                return Lists(np.add(found[0], 1, out=found[0]), found[1])
         lists = [
             each if isinstance(each, tuple) else () if each is self._start else unfit() for each in self._of(codes)
         ]
@@ -148,36 +145,42 @@ class ValueCodes:
 
     def _added(self) -> Integers:
         """What was given to the object, each once."""
-        found = _distinct(np.concatenate((np.zeros(0, dtype=np.int64), *self._given)))
-        return np.delete(found, found == ABSENT)
+        return np.flatnonzero(self._among(*self._given)[:ABSENT])
 
-    def _coded(self, codes: Integers) -> Integers:
+    def _among(self, *codes: Narrow) -> npt.NDArray[np.bool_]:
+        """For each value, and then for ABSENT, whether it is among these."""
+        found = np.zeros(len(self._values) + 1, dtype=np.bool_)
+        for some in codes:
+            found[some] = True
+        return found
+
+    def _coded(self, codes: Narrow) -> Narrow:
         is_null = self._is_null(codes)
         if self._start is None:
             return np.where(is_null, 0, codes + 1)
         return np.where(codes == self._first, 0, codes + 1) if not is_null.any() else unfit()
 
-    def _is_null(self, codes: Integers) -> npt.NDArray[np.bool_]:
+    def _is_null(self, codes: Codes) -> npt.NDArray[np.bool_]:
         found: npt.NDArray[np.bool_] = (codes == ABSENT) | (codes == self._null)
         return found
 
-    def _codes(self, values: Sequence[Value]) -> Integers:
+    def _codes(self, values: Sequence[Value]) -> Narrow:
         """The codes of values that may stand in others alone."""
         if self._table is None:
             self._table = Table()
             self._table.codes(self._values)
             self._null = self._table.code(None)
             self._first = self._table.code(self._start)
-        return self._table.codes(values).astype(np.int64)
+        return self._table.codes(values).astype(np.int32)
 
-    def _each(self, codes: Integers, tell: Callable[[Integers], Integers]) -> Integers:
+    def _each(self, codes: Narrow, tell: Callable[[Integers], Integers]) -> Narrow:
         """What `tell` says of these codes, each of which it is asked for once."""
-        found = np.zeros(len(self._values) + 1, dtype=np.int64)  # the last one is for ABSENT
-        distinct = _distinct(codes)
+        is_there = self._among(codes)
+        found, distinct = np.zeros(len(is_there), dtype=np.int32), np.flatnonzero(np.roll(is_there, 1)) - 1
         found[distinct] = tell(distinct)
         return found[codes]
 
-    def _of(self, codes: Integers) -> list[Value]:
+    def _of(self, codes: Codes) -> list[Value]:
         return [None if code == ABSENT else self._values[code] for code in codes.tolist()]
 
 
@@ -188,12 +191,6 @@ def unfit() -> Any:
         Unfit: always.
     """
     raise Unfit
-
-
-def _distinct(codes: Integers) -> Integers:
-    """Each of these codes once, ABSENT among them, in ascending order."""
-    found: Integers = np.flatnonzero(np.bincount(codes + 1)) - 1
-    return found
 
 
 def _numbers(values: Sequence[Value]) -> Integers:

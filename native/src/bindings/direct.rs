@@ -4,12 +4,12 @@ use numpy::{IntoPyArray, PyArray1, PyReadonlyArray1};
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
 
-use super::{are_below, check, Integers};
+use super::{are_below, check, Integers, Narrow};
 use crate::direct::history::{decide, History, Verdict};
 use crate::direct::ALGORITHMS;
 
 /// What was given, likewise, and answered; see `direct::history`.
-type Told<'py> = (Integers<'py>, Integers<'py>, Integers<'py>);
+type Told<'py> = (Narrow<'py>, Narrow<'py>, Narrow<'py>);
 /// The places where operations began and ended, and which of them failed.
 type Spans<'py> = (Integers<'py>, Integers<'py>, PyReadonlyArray1<'py, bool>);
 /// Rows, and the one that ended with the first impossible event; neither where the algorithm leaves it open.
@@ -21,11 +21,11 @@ type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
 pub fn decide_directly<'py>(
     py: Python<'py>,
     algorithm: &str,
-    objects: (Integers<'py>, usize),
+    objects: (Narrow<'py>, usize),
     deed: PyReadonlyArray1<'py, u8>,
     told: Told<'py>,
     spans: Spans<'py>,
-    lists: (Integers<'py>, Integers<'py>, usize, u32),
+    lists: (Narrow<'py>, Integers<'py>, usize, u32),
 ) -> PyResult<Vec<Option<Answer<'py>>>> {
     let known = ALGORITHMS.iter().find(|(name, _)| *name == algorithm);
     let (_, algorithm) = known.ok_or_else(|| PyKeyError::new_err(algorithm.to_owned()))?;
@@ -46,13 +46,14 @@ pub fn decide_directly<'py>(
         size,
     };
     let count = history.object.len();
-    let columns = [history.first, history.second, history.answer, history.began, history.ended];
-    check(columns.iter().all(|column| column.len() == count) && history.deed.len() == count)?;
-    check(history.failed.len() == count && count < u32::MAX as usize / 2 && are_below(objects, history.object))?;
+    let columns = [history.first, history.second, history.answer];
+    check(columns.iter().all(|column| column.len() == count))?;
+    check([history.deed.len(), history.began.len(), history.ended.len(), history.failed.len()] == [count; 4])?;
+    check(count < u32::MAX as usize / 2 && are_below(objects, history.object))?;
     let (elements, starts) = history.lists;
     check(starts.first() == Some(&0) && starts.last() == Some(&(elements.len() as i64)) && starts.is_sorted())?;
     let most = (values + starts.len() - 1) as i64;
-    check(values > 0 && columns[..3].iter().all(|column| column.iter().all(|&told| told < most)))?;
+    check(values > 0 && columns.iter().all(|column| column.iter().all(|&told| i64::from(told) < most)))?;
     check(are_below(values, elements) && history.began.is_sorted())?;
     let found = py.detach(|| decide(&history, objects, *algorithm));
     Ok(found.into_iter().map(|verdict| answered(py, verdict)).collect())

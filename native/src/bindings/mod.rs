@@ -1,6 +1,6 @@
 //! What Python sees: arrays go in as they are, and come back without a copy.
 
-use numpy::{PyReadonlyArray1, PyReadonlyArray2, PyUntypedArrayMethods};
+use numpy::{PyArray1, PyReadonlyArray1, PyReadonlyArray2, PyUntypedArrayMethods};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
@@ -18,6 +18,9 @@ pub mod repair;
 pub mod views;
 
 type Integers<'py> = PyReadonlyArray1<'py, i64>;
+type Narrow<'py> = PyReadonlyArray1<'py, i32>;
+/// Lists of numbers, one after the other, and where each begins, with the end.
+type Lists<'py, T> = (Bound<'py, PyArray1<T>>, Bound<'py, PyArray1<i64>>);
 type Clocks<'py> = PyReadonlyArray2<'py, i32>;
 /// The chain of each row, its place there, and how many chains there are.
 type Lanes<'py> = (Integers<'py>, Integers<'py>, usize);
@@ -35,8 +38,8 @@ fn chains((chain, place, count): &Lanes) -> PyResult<Chains> {
     Ok(Chains { spots: chain.iter().zip(place).map(spot).collect(), count: *count })
 }
 
-fn are_below(limit: usize, numbers: &[i64]) -> bool {
-    numbers.iter().all(|number| (0..limit as i64).contains(number))
+fn are_below(limit: usize, numbers: &[impl Copy + Into<i64>]) -> bool {
+    numbers.iter().all(|&number| (0..limit as i64).contains(&number.into()))
 }
 
 fn check(fits: bool) -> PyResult<()> {

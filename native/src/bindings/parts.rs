@@ -1,10 +1,10 @@
 //! Strings that were put together, as Python sees them.
 
-use numpy::{IntoPyArray, PyArray1};
+use numpy::IntoPyArray;
 use pyo3::prelude::*;
 use pyo3::types::{PyString, PyTuple};
 
-use super::{are_below, check, Integers};
+use super::{are_below, check, Integers, Lists};
 use crate::parts::split;
 
 /// `parts::split` of strings, all of which are told by their numbers in `values`; None where one is no string.
@@ -14,12 +14,13 @@ pub fn split_texts<'py>(
     values: &Bound<'py, PyTuple>,
     parts: Integers<'py>,
     texts: Integers<'py>,
-) -> PyResult<Option<(Bound<'py, PyArray1<i64>>, Bound<'py, PyArray1<i64>>)>> {
+) -> PyResult<Option<Lists<'py, i32>>> {
     let (parts, texts) = (parts.as_slice()?, texts.as_slice()?);
     check(are_below(values.len(), parts) && are_below(values.len(), texts))?;
     let (Some(known), Some(shown)) = (strings(values, parts), strings(values, texts)) else { return Ok(None) };
     let (known, shown) = (told(&known)?, told(&shown)?);
-    let found = split(known.into_iter().zip(parts.iter().copied()), shown.into_iter().zip(texts.iter().copied()));
+    let narrow = |&number: &i64| number as i32;
+    let found = split(known.into_iter().zip(parts.iter().map(narrow)), shown.into_iter().zip(texts.iter().map(narrow)));
     Ok(found.map(|(elements, starts)| (elements.into_pyarray(py), starts.into_pyarray(py))))
 }
 

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::mem::{replace, take};
 use std::sync::Arc;
 
 use super::lists::Lists;
@@ -14,11 +15,11 @@ use crate::parted::parted;
 /// lists, behind the codes of values; and n, where a number stands for itself, as -1 - n.
 pub struct History<'a> {
     /// The number of the object.
-    pub object: &'a [i64],
+    pub object: &'a [i32],
     pub deed: &'a [u8],
-    pub first: &'a [i64],
-    pub second: &'a [i64],
-    pub answer: &'a [i64],
+    pub first: &'a [i32],
+    pub second: &'a [i32],
+    pub answer: &'a [i32],
     /// Places in real-time order, none twice.
     pub began: &'a [i64],
     /// Likewise; -1 where nobody knows.
@@ -28,7 +29,7 @@ pub struct History<'a> {
     /// How many codes of values there are.
     pub values: usize,
     /// The values in each list, by their codes, and where those of each begin, with the end.
-    pub lists: (&'a [i64], &'a [i64]),
+    pub lists: (&'a [i32], &'a [i64]),
     /// How much each object has room for; 0 where that is not limited.
     pub size: u32,
 }
@@ -116,7 +117,7 @@ impl History<'_> {
         let answer = |&row: &u32| if ended(row).is_some() { codes.told(self.answer[row as usize]) } else { UNTOLD };
         operations.answer = kept.iter().map(answer).collect();
         (operations.began, operations.ended) = places(kept.iter().map(|&row| (self.began[row as usize], ended(row))));
-        operations.lists = Arc::new(std::mem::take(&mut codes.lists));
+        operations.lists = Arc::new(take(&mut codes.lists));
         (operations, kept)
     }
 }
@@ -146,45 +147,44 @@ fn close(open: &mut BinaryHeap<Reverse<(i64, usize)>>, until: i64, place: &mut u
 
 /// Codes of values and numbers of lists that are dense for each object.
 struct Codes<'a> {
-    /// For each value, and then for each list: for which object it was met last, and its number there.
-    met: Vec<(u32, u32)>,
+    /// For each value, and for each list: for which object it was met last, and its number there.
+    of_values: Vec<(u32, u32)>,
+    of_lists: Vec<(u32, u32)>,
     object: u32,
     values: u32,
-    known: (&'a [i64], &'a [i64]),
+    known: (&'a [i32], &'a [i64]),
     lists: Lists,
 }
 
 impl<'a> Codes<'a> {
     fn new(history: &History<'a>) -> Self {
-        let met = vec![(0, 0); history.values + history.lists.1.len() - 1];
-        Self { met, object: 0, values: 1, known: history.lists, lists: Lists::default() }
+        let (of_values, of_lists) = (vec![(0, 0); history.values], vec![(0, 0); history.lists.1.len() - 1]);
+        Self { of_values, of_lists, object: 0, values: 1, known: history.lists, lists: Lists::default() }
     }
 
     /// Begins with another object, of which only null is known.
     fn forget(&mut self) {
         (self.object, self.values) = (self.object + 1, 1);
-        self.met[0] = (self.object, 0);
+        self.of_values[0] = (self.object, 0);
     }
 
-    fn told(&mut self, value: i64) -> u32 {
+    fn told(&mut self, value: i32) -> u32 {
         if value < 0 {
             return (-1 - value) as u32;
         }
-        let (object, number) = self.met[value as usize];
-        if object == self.object {
-            return number;
-        }
-        let list = (value as usize).checked_sub(self.met.len() + 1 - self.known.1.len());
-        let number = if let Some(list) = list { self.list(list) } else { self.values };
-        self.values += u32::from(list.is_none());
-        self.met[value as usize] = (self.object, number);
-        number
-    }
-
-    fn list(&mut self, list: usize) -> u32 {
-        let (elements, starts) = self.known;
+        let Self { of_values, of_lists, object, values, known: (elements, starts), lists } = self;
+        let count = of_values.len();
+        let mut code = |value: i32| once(&mut of_values[value as usize], *object, || replace(values, *values + 1));
+        let Some(list) = (value as usize).checked_sub(count) else { return code(value) };
         let elements = &elements[starts[list] as usize..starts[list + 1] as usize];
-        let values: Vec<u32> = elements.iter().map(|&value| self.told(value)).collect();
-        self.lists.push(values)
+        once(&mut of_lists[list], *object, || lists.push(elements.iter().copied().map(code)))
     }
+}
+
+/// The number that something has for this object; a new one where it was last met for another.
+fn once(met: &mut (u32, u32), object: u32, new: impl FnOnce() -> u32) -> u32 {
+    if met.0 != object {
+        *met = (object, new());
+    }
+    met.1
 }

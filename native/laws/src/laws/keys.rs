@@ -101,13 +101,13 @@ impl<O: Object> Keys<O> {
     }
 
     /// What was given first, second, or answered, as a `History` tells it.
-    fn told(&self, which: usize) -> Vec<i64> {
+    fn told(&self, which: usize) -> Vec<i32> {
         self.column(|&Row { operation: Operation { call, answer, .. }, .. }| {
-            let number = i64::from([call.first, call.second, answer.unwrap_or(0)][which]);
+            let number = [call.first, call.second, answer.unwrap_or(0)][which] as i32;
             match self.object.tells(call.deed)[which] {
                 Told::Number => -1 - number,
                 Told::Value => number,
-                Told::List => VALUES as i64 + number,
+                Told::List => VALUES as i32 + number,
             }
         })
     }
@@ -116,9 +116,10 @@ impl<O: Object> Keys<O> {
 impl<O: Object> Case for Keys<O> {
     fn verdicts(&self) -> Vec<Verdict> {
         let lists = self.object.lists();
-        let wide = |numbers: &[u32]| numbers.iter().map(|&each| i64::from(each)).collect::<Vec<_>>();
+        let elements: Vec<i32> = lists.elements.iter().map(|&each| each as i32).collect();
+        let starts: Vec<i64> = lists.starts.iter().map(|&each| each.into()).collect();
         let history = History {
-            object: &self.column(|row| row.key as i64),
+            object: &self.column(|row| row.key as i32),
             deed: &self.column(|row| row.operation.call.deed),
             first: &self.told(0),
             second: &self.told(1),
@@ -127,7 +128,7 @@ impl<O: Object> Case for Keys<O> {
             ended: &self.column(|row| if row.operation.ended == NEVER { -1 } else { row.operation.ended.into() }),
             failed: &self.column(|row| row.has_failed),
             values: VALUES,
-            lists: (&wide(&lists.elements), &wide(&lists.starts)),
+            lists: (&elements, &starts),
             size: self.object.size(),
         };
         decide(&history, self.keys, self.algorithm)
