@@ -37,6 +37,11 @@ def repair_orders(
 def sweep_cache(
     timetable: npt.NDArray[np.uint32], room: int, steps_max: int
 ) -> tuple[npt.NDArray[np.uint32], int, int | None]: ...
+def sweep_sums(
+    shards: Sequence[_Columns],
+    forms: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
+    count: int,
+) -> list[tuple[npt.NDArray[np.uint32], int, int | None]]: ...
 def search_model(
     shards: Sequence[_Columns],
     pure: Sequence[bool],

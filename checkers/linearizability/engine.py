@@ -14,10 +14,12 @@ from ... import native
 from ...histories.errors import UsageError
 from ...specs.consistency.lattice import Contradiction
 from .cells import DEEDS, Cells
-from .evictions import Swept, Timetable, sweep
 from .prepare import Forms, Integers, Prepared, Shard
 from .repair import FormFacts, Repaired, repair
 from .search import Found, Transition, search
+from .sweeps.evictions import Timetable, sweep_cache
+from .sweeps.retreats import Swept
+from .sweeps.sums import Postings, are_small, sweep_sums
 from .transitions import ENTRY_BYTES, MEMORY_MAX, START, Transitions
 
 STEPS_MAX: Final = 10_000_000
@@ -78,12 +80,22 @@ class Searcher(ABC):
     def _repair(self, facts: FormFacts, shards: Sequence[tuple[Shard, int]]) -> list[Repaired]:
         return [repair(shard, facts, steps) for shard, steps in shards]
 
-    def sweep(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
+    def sweep_cache(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
         """What comes of a beam search of a cache, in about so many steps."""
-        return self._sweep(timetable, room, self._fitting(steps_max))
+        return self._sweep_cache(timetable, room, self._fitting(steps_max))
 
-    def _sweep(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
-        return sweep(timetable, room, steps_max)
+    def _sweep_cache(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
+        return sweep_cache(timetable, room, steps_max)
+
+    def sweep_sums(self, shards: Sequence[tuple[Shard, int]]) -> list[Swept] | None:
+        """What comes of a beam search of each shard, in about so many steps; None where they are no sums, or too large ones."""
+        sums = self._forms.as_sums()
+        if sums is None or not are_small(sums[0]):
+            return None
+        return self._sweep_sums([(shard, self._fitting(steps)) for shard, steps in shards], *sums)
+
+    def _sweep_sums(self, shards: Sequence[tuple[Shard, int]], forms: Postings, count: int) -> list[Swept]:
+        return [sweep_sums(shard, forms, count, steps) for shard, steps in shards]
 
     @abstractmethod
     def _by(
@@ -129,9 +141,11 @@ class Native(Searcher):
             for each in self._core.repair_orders(facts.kind, _columns(shards), told, facts.joins, settings)
         ]
 
-    def _sweep(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
-        deeds, steps, stuck = self._core.sweep_cache(timetable, room, steps_max)
-        return Swept(deeds.reshape(-1, 2), steps, stuck)
+    def _sweep_cache(self, timetable: Timetable, room: int, steps_max: int) -> Swept:
+        return Swept(*self._core.sweep_cache(timetable, room, steps_max))
+
+    def _sweep_sums(self, shards: Sequence[tuple[Shard, int]], forms: Postings, count: int) -> list[Swept]:
+        return [Swept(*each) for each in self._core.sweep_sums(_columns(shards), forms, count)]
 
     def _by(
         self, step: Transition, starts: Sequence[int], shards: Sequence[tuple[Shard, int]], pure: Sequence[bool]

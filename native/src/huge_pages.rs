@@ -4,7 +4,7 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::ptr::{copy_nonoverlapping, null_mut};
 
-/// The size of a huge page. Linux lets a mapping of whole ones begin with one, so that it has no small pages at its edges.
+/// The size of a huge page. A recent Linux lets a mapping of whole ones begin with one; an older one leaves small pages at its edges.
 const HUGE: usize = 2 << 20;
 
 pub struct HugePages;

@@ -9,7 +9,6 @@ pub mod conflicts;
 pub mod direct;
 pub mod edn;
 pub mod events;
-pub mod evictions;
 pub mod gallop;
 pub mod heads;
 #[cfg(target_os = "linux")]
@@ -19,6 +18,7 @@ pub mod parted;
 pub mod parts;
 pub mod precedence;
 pub mod repair;
+pub mod sweeps;
 pub mod views;
 pub mod writers;
 
@@ -39,13 +39,13 @@ mod _core {
     #[pymodule_export]
     use crate::bindings::events::{code_lines, pair_in_turn, Texts};
     #[pymodule_export]
-    use crate::bindings::evictions::sweep_cache;
-    #[pymodule_export]
     use crate::bindings::linearizability::{search_cells, search_model, search_sums};
     #[pymodule_export]
     use crate::bindings::parts::split_texts;
     #[pymodule_export]
     use crate::bindings::repair::repair_orders;
+    #[pymodule_export]
+    use crate::bindings::sweeps::{sweep_cache, sweep_sums};
     #[pymodule_export]
     use crate::bindings::views::causal_views;
 }

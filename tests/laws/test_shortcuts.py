@@ -18,13 +18,14 @@ from upheld import check_linearizability, native, read_history
 from upheld.checkers.linearizability import Linearizable, bounds
 from upheld.checkers.linearizability.conditions import under
 from upheld.checkers.linearizability.engine import engine_for
-from upheld.checkers.linearizability.evictions import order_of, timetable_of
 from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.repair import counter_example, facts_of
 from upheld.checkers.linearizability.shortcuts import attempts, searched
+from upheld.checkers.linearizability.sweeps.evictions import order_of, timetable_of
 from upheld.checkers.linearizability.witness import Witness, fault_in
 from upheld.checkers.verdict import Refuted, Upheld, word
 from upheld.histories.event import Kind
+from upheld.histories.notation import parse
 from upheld.specs.generation.execution import Objects
 from upheld.specs.generation.generator import generate
 from upheld.specs.generation.order import Order
@@ -199,6 +200,56 @@ def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
         assert [(each.steps, each.stuck) for each in one] == [(each.steps, each.stuck) for each in other], seed
 
 
+def swept_sums(history, model, steps_max):
+    """Of each shard whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
+    case = prepare(history, started(model, history))
+    asked = [(shard, steps_max) for shard in case.shards]
+    one, other = (engine_for(case, name).sweep_sums(asked) for name in ("pure", native.ENGINE))
+    assert [(deeds.tolist(), *rest) for deeds, *rest in one] == [(deeds.tolist(), *rest) for deeds, *rest in other]
+    if all(each.stuck is None for each in one):
+        orders = [(shard.name, shard.invocation[each.deeds]) for shard, each in zip(case.shards, one, strict=True)]
+        assert fault_in(Witness(history, orders), history, model) is None
+    return [each.stuck is None for each in one]
+
+
+@pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
+def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
+    model, met = MODELS[name](WORKLOADS[name].initial), set()
+    for seed in range(HISTORIES):
+        history = history_of(name, model, Random(seed))
+        case = prepare(history, model)
+        found = swept_sums(history, model, 2_000)
+        assert found == [not each.refuted for each in engine_for(case, None).search(case.shards)], seed
+        met.update(found)
+    assert met == {True, False}
+
+
+@pytest.mark.parametrize(
+    ("name", "clients", "pending"), [("counter", 32, 0.05), ("counter", 8, 0.3), ("bank", 12, 0.1)]
+)
+def test_the_engines_take_the_same_steps_in_crowded_sums(name, clients, pending, tmp_path) -> None:
+    for seed in range(LONG):
+        history = generated(tmp_path, model=name, operations=300, processes=clients, pending=pending, seed=seed)
+        assert all(swept_sums(history, MODELS[name](), 1_000_000)) or seed  # a later seed may be too hard
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.parametrize(
+    ("name", "clients", "pending"), [("counter", 20, 0.05), ("counter", 16, 0.2), ("bank", 8, 0.2)]
+)
+def test_right_sums_of_many_clients_are_upheld(name, clients, pending, tmp_path) -> None:
+    history = generated(
+        tmp_path, model=name, operations=3_000, keys=2 - (name == "bank"), processes=clients, pending=pending
+    )
+    assert fault_in(Linearizable().check(history).witness, history, MODELS[name]()) is None
+
+
+def test_sums_beyond_64_bits_are_left_to_the_search(monkeypatch) -> None:
+    monkeypatch.setattr(attempts, "_short", lambda _: 1)
+    history = parse(f"0 invoke add {2**70}\n1 invoke add 3\n0 ok add\n1 ok add\n0 invoke read\n0 ok read {2**70 + 3}")
+    assert isinstance(Linearizable("counter").check(history), Upheld)
+
+
 def swept(history, model, steps_max):
     """Whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
     case = prepare(history, started(model, history))
@@ -207,7 +258,9 @@ def swept(history, model, steps_max):
     if roomy.stuck is not None:
         return False
     timetable = timetable_of(shard, facts, np.asarray(roomy.order, dtype=int))
-    one, other = (engine_for(case, name).sweep(timetable, facts.room, steps_max) for name in ("pure", native.ENGINE))
+    one, other = (
+        engine_for(case, name).sweep_cache(timetable, facts.room, steps_max) for name in ("pure", native.ENGINE)
+    )
     assert (one.deeds.tolist(), one.steps, one.stuck) == (other.deeds.tolist(), other.steps, other.stuck)
     if one.stuck is None:
         order = shard.invocation[order_of(timetable, facts.room, one.deeds)]

@@ -11,10 +11,10 @@ pub mod collections;
 pub mod direct;
 pub mod edn;
 pub mod events;
-pub mod evictions;
 pub mod linearizability;
 pub mod parts;
 pub mod repair;
+pub mod sweeps;
 pub mod views;
 
 type Integers<'py> = PyReadonlyArray1<'py, i64>;

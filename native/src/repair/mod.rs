@@ -15,6 +15,7 @@ pub use cells::Joins;
 use lineup::Lineup;
 use remedies::Remedies;
 use solver::Solver;
+pub use solver::{PATIENCE, STEP};
 
 /// No operation, no place; and where a pending operation ends.
 const NONE: u32 = u32::MAX;

@@ -10,9 +10,9 @@ use super::{Object, Repaired, NONE};
 /// After so many operations all that was settled and learnt is forgotten; the order stays.
 const MEMORY: usize = 1 << 12;
 /// So many operations are played or walked by in one step.
-const STEP: u64 = 1 << 8;
+pub const STEP: u64 = 1 << 8;
 /// One of so many parts of the steps may go into one place, and each end that is passed earns so many again.
-const PATIENCE: u64 = 16;
+pub const PATIENCE: u64 = 16;
 /// Until so many conflicts at one end, dear remedies are used only where no others will do.
 const THRIFT: u64 = 100;
 /// After so many conflicts all choices are made anew.

@@ -14,7 +14,8 @@ from upheld.checkers.linearizability import Linearizable, bounds, engine, search
 from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.reduce import Reducer
 from upheld.checkers.linearizability.repair import Repaired, facts_of, follows
-from upheld.checkers.linearizability.shortcuts import attempts
+from upheld.checkers.linearizability.shortcuts import attempts, sweeping
+from upheld.checkers.linearizability.sweeps.retreats import Swept
 from upheld.checkers.linearizability.transitions import outcomes
 from upheld.histories.event import Kind
 from upheld.histories.history import History
@@ -46,10 +47,19 @@ def test_a_repair_that_does(order, monkeypatch) -> None:
 
 def test_a_beam_that_does(monkeypatch) -> None:
     monkeypatch.setattr(attempts, "SOME", 0)
-    monkeypatch.setattr(attempts, "order_of", lambda *_: np.array([0, 1, 2]))
+    monkeypatch.setattr(sweeping, "order_of", lambda *_: np.array([0, 1, 2]))
     evicted = parse("0 invoke put x: 1\n1 invoke put y: 2\n0 ok put\n1 ok put\n0 invoke get x:\n0 ok get x: 1")
     with pytest.raises(Contradiction, match="does not hold when it is replayed"):
         Linearizable(MODELS["lru-cache"](1)).check(evicted)
+
+
+@pytest.mark.parametrize(("order", "words"), [([0, 2, 1], "keep real time"), ([1, 0, 2], "are not what")])
+def test_a_sweep_of_sums_that_does(order, words, monkeypatch) -> None:
+    monkeypatch.setattr(attempts, "_short", lambda _: 1)
+    monkeypatch.setattr(engine, "sweep_sums", lambda *_: Swept(np.array(order), 1, None))
+    added = parse("0 invoke add 2\n1 invoke add 3\n0 ok add\n1 ok add\n0 invoke read\n0 ok read 4")
+    with pytest.raises(Contradiction, match=words):
+        Linearizable("counter", engine="pure").check(added)
 
 
 def test_a_search_that_overlooks_an_order_names_the_history_to_send(monkeypatch) -> None:

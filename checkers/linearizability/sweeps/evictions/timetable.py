@@ -7,10 +7,10 @@ from typing import Final, NamedTuple, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from ....histories.columns import numbered
-from ..prepare import Integers, Shard
-from ..repair import FormFacts
-from ..repair.cells import LEAVES, MISSES
+from .....histories.columns import numbered
+from ...prepare import Integers, Shard
+from ...repair import FormFacts
+from ...repair.cells import LEAVES, MISSES
 
 NEVER: Final = 2**32 - 1
 """No operation; and where a pending one ends."""

@@ -4,6 +4,7 @@ use super::guess::CacheGuess;
 use super::moment::CacheMoment;
 use super::upcoming::Upcoming;
 use super::{HIT, NEVER, PUT};
+use crate::sweeps::retreats::luck;
 
 const SURE: i64 = 1 << 10;
 const OWED: i64 = 32;
@@ -13,7 +14,6 @@ const USED_HIT: i64 = 32;
 const WANTED: i64 = 8;
 const FAILING: i64 = 64;
 const USUAL: i64 = 16;
-const GOLDEN: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// A bit for each key that is told apart.
 type Keys = u128;
@@ -41,7 +41,7 @@ impl Horizon {
 
 pub struct Risks {
     pub span: u64,
-    pub failures: u64,
+    failures: u64,
     uses: Upcoming,
     next: Vec<(u32, u32)>,
     now: u32,
@@ -59,11 +59,11 @@ impl Risks {
         Self { span, failures: 0, uses, next: vec![(0, 0); keys], now: 0, may, must }
     }
 
-    pub fn look_ahead(&mut self, now: u32) {
+    pub fn look_ahead(&mut self, now: u32, failures: u64) {
         for (key, next) in (0..).zip(&mut self.next).filter(|(_, next)| next.0 < now || now < self.now) {
             *next = self.uses.after(key, now);
         }
-        self.now = now;
+        (self.now, self.failures) = (now, failures);
         self.may.renew(self.next.iter().map(|next| next.0));
         self.must.renew(self.next.iter().map(|next| next.1));
     }
@@ -123,9 +123,7 @@ impl Risks {
         if self.failures == 0 {
             return USUAL;
         }
-        let luck = u64::from(time).wrapping_mul(self.failures).wrapping_mul(GOLDEN);
-        let luck = (luck ^ luck >> 32).wrapping_mul(GOLDEN);
-        1 << ((luck >> 32) % 10) >> 1
+        1 << (luck(self.failures, time.into()) % 10) >> 1
     }
 }
 

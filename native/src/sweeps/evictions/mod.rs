@@ -1,5 +1,4 @@
-//! An order for a cache that evicts, by a beam search. Its definition is its twin in Python
-//! (`checkers/linearizability/evictions/`), which says what each thing is; this one takes the same steps.
+//! An order for a cache that evicts.
 
 mod beam;
 mod guess;
@@ -7,7 +6,7 @@ mod moment;
 mod risks;
 mod upcoming;
 
-pub use beam::{sweep, Swept};
+pub use beam::sweep;
 
 /// No operation; and where a pending one ends.
 const NEVER: u32 = u32::MAX;

@@ -8,12 +8,13 @@ from collections.abc import Iterator
 import numpy as np
 import numpy.typing as npt
 
-from ..prepare import Integers
+from ...prepare import Integers
 from .timetable import HIT, LOST_PUT, MISS, NEVER, PUT, Timetable
 
 
 def order_of(timetable: Timetable, room: int, deeds: npt.NDArray[np.uint32]) -> Integers:
     """Each other operation stands at the first of the deeds, which are operations with their times, at which it can. O(n log n)."""
+    deeds = deeds.reshape(-1, 2)
     role, key, source, _, whole, due = timetable.T.tolist()
     waiting: dict[tuple[int, int], list[int]] = defaultdict(list)
     left = np.delete(np.arange(len(role)), deeds[:, 0])

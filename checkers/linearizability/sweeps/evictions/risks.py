@@ -1,10 +1,11 @@
-"""How likely a guess is to fail later. The weights were tuned on generated histories; a poor one costs time, never a verdict."""
+"""How likely a guess is to fail later."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from typing import Final
 
+from ..retreats import luck
 from .guess import CacheGuess
 from .moment import CacheMoment
 from .timetable import HIT, NEVER, PUT
@@ -23,15 +24,13 @@ USUAL: Final = 16
 KEYS: Final = 128
 """So many keys are told apart."""
 
-_GOLDEN: Final = 0x9E3779B97F4A7C15
-
 
 class Risks:
     """Weighs guesses by the operations to come.
 
     Attributes:
         span: how long a put or a hit is open, on average.
-        failures: how often no guess was left at this place. Each time other things are stressed, so that it does not fail alike.
+        failures: how often no guess was left at this place. Each time other things are stressed.
     """
 
     def __init__(self, at: CacheMoment) -> None:
@@ -39,8 +38,9 @@ class Risks:
         self.span, self.failures = 1 + sum(due - began for _, began, due in spans) // (1 + len(spans)), 0
         self._at, self._uses, self._next = at, Upcoming(spans), list[tuple[int, int]]()
 
-    def look_ahead(self) -> None:
+    def look_ahead(self, failures: int) -> None:
         """Find the next uses of each key."""
+        self.failures = failures
         self._next = [self._uses.after(key, self._at.now) for key in range(min(self._at.keys, KEYS))]
 
     def of(self, guess: CacheGuess) -> int:
@@ -87,11 +87,7 @@ class Risks:
 
     def _stress(self, time: int) -> int:
         """From none to 16 times the usual."""
-        if not self.failures:
-            return USUAL
-        luck = time * self.failures * _GOLDEN % 2**64
-        luck = (luck ^ luck >> 32) * _GOLDEN % 2**64
-        return 1 << (luck >> 32) % 10 >> 1
+        return 1 << luck(self.failures, time) % 10 >> 1 if self.failures else USUAL
 
 
 def _told(keys: Iterable[int]) -> set[int]:

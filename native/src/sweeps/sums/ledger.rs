@@ -1,0 +1,106 @@
+//! The operations on some sums, and how far sums are from what each of them needs.
+
+use rustc_hash::FxHashMap;
+
+use crate::linearizability::{Shard, Shifts, NEVER};
+
+/// Further than any sum goes.
+const FAR: i64 = 1 << 56;
+
+/// What an operation adds to one sum, and between what that has to be.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Posting {
+    pub place: usize,
+    pub added: i64,
+    least: i64,
+    most: i64,
+}
+
+/// Those of all forms, one form after the other.
+pub struct Postings {
+    all: Vec<Posting>,
+    starts: Vec<usize>,
+    /// A number that forms with the same postings share; None where they add nothing.
+    kinds: Vec<Option<u32>>,
+    count: usize,
+}
+
+impl Postings {
+    pub fn new(forms: &[Shifts], count: usize) -> Self {
+        let (mut all, mut starts, mut kinds, mut known) = (vec![], vec![0], vec![], FxHashMap::default());
+        for (shifts, ..) in forms {
+            all.extend(shifts.iter().map(|&(place, added, least, most)| Posting {
+                place,
+                added: added.into(),
+                least: least.unwrap_or(-FAR),
+                most: most.unwrap_or(FAR),
+            }));
+            starts.push(all.len());
+            let (adds, next) = (shifts.iter().any(|shift| shift.1 != 0), known.len() as u32);
+            kinds.push(adds.then(|| *known.entry(shifts).or_insert(next)));
+        }
+        Self { all, starts, kinds, count }
+    }
+}
+
+pub struct Ledger<'a> {
+    pub shard: &'a Shard,
+    forms: &'a Postings,
+    pub count: usize,
+    pub span: i64,
+    pub unit: i64,
+    rises: Vec<bool>,
+    falls: Vec<bool>,
+}
+
+impl<'a> Ledger<'a> {
+    pub fn new(shard: &'a Shard, forms: &'a Postings) -> Self {
+        let (count, unmoved) = (forms.count, vec![false; forms.count]);
+        let mut this = Self { shard, forms, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
+        let (mut complete, mut updates) = (1, 1);
+        for each in 0..shard.form.len() as u32 {
+            if this.ended(each) != NEVER {
+                (this.span, complete) = (this.span + this.ended(each) - this.began(each), complete + 1);
+            }
+            updates += i64::from(this.kind(each).is_some());
+            for &Posting { place, added, .. } in this.postings(each) {
+                this.unit += added.abs();
+                this.rises[place] |= added > 0;
+                this.falls[place] |= added < 0;
+            }
+        }
+        Self { span: 1 + this.span / complete, unit: 1 + this.unit / updates, ..this }
+    }
+
+    pub fn began(&self, each: u32) -> i64 {
+        self.shard.began[each as usize]
+    }
+
+    pub fn ended(&self, each: u32) -> i64 {
+        self.shard.ended[each as usize]
+    }
+
+    pub fn kind(&self, each: u32) -> Option<u32> {
+        self.forms.kinds[self.shard.form[each as usize] as usize]
+    }
+
+    pub fn postings(&self, each: u32) -> &'a [Posting] {
+        let form = self.shard.form[each as usize] as usize;
+        &self.forms.all[self.forms.starts[form]..self.forms.starts[form + 1]]
+    }
+
+    pub fn off(&self, each: u32, sums: &[i64]) -> i64 {
+        let off = |posting: &Posting| (posting.least - sums[posting.place]).max(sums[posting.place] - posting.most);
+        self.postings(each).iter().map(|posting| off(posting).max(0)).sum()
+    }
+
+    pub fn is_exact(&self, each: u32) -> bool {
+        self.postings(each).iter().all(|posting| posting.least == posting.most)
+    }
+
+    pub fn is_missed(&self, each: u32, sums: &[i64]) -> bool {
+        self.postings(each).iter().any(|&Posting { place, least, most, .. }| {
+            (sums[place] < least && !self.rises[place]) || (sums[place] > most && !self.falls[place])
+        })
+    }
+}
