@@ -15,7 +15,7 @@ from ...histories.history import History
 from ...histories.values import Value, to_json
 from ..graphs import Edge
 from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_of, undecided_on
-from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, part_of
+from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, part_of
 
 Find: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
 """The anomaly of a traced history, where it shows one; the same for the same history."""
@@ -151,7 +151,8 @@ class Parts:
 
 def operations_of(traced: ReadsFrom, transactions: Iterable[int]) -> tuple[Operation, ...]:
     """The operations of these transactions, in the order in which they began; what came from outside is none."""
-    return tuple(traced.operation(each) for each in sorted({*transactions}) if traced.numbers[each] >= 0)
+    numbers = traced.numbers[sorted({*transactions})]
+    return operations_at(traced.history, numbers[numbers >= 0])
 
 
 class Hop(NamedTuple):
@@ -187,7 +188,7 @@ class Naming:
         """The invocation index of a transaction; a name of its own for one from outside."""
         if self.traced.numbers[row] < 0:
             return f"outside {row - int((self.traced.numbers >= 0).sum()) + 1}"
-        return self.traced.operation(row).invocation
+        return int(self.traced.invocations[row])
 
     def name(self, row: int) -> str:
         """What sentences call a transaction."""

@@ -142,9 +142,14 @@ def beginnings(chain: Numbers) -> Numbers:
 
 def operation_at(history: History, number: int) -> Operation:
     """The operation of that number."""
-    if len(history) <= 200:  # to make all of them once costs less than to make a few one by one
-        return history.operations[number]
-    return operations(history.columns, history.pairing.take(np.array([number])))[0]
+    return operations_at(history, np.array([number]))[0]
+
+
+def operations_at(history: History, numbers: Numbers) -> tuple[Operation, ...]:
+    """The operations of these numbers."""
+    if len(history) <= 200:  # to make all of them once costs less than to make a few again and again
+        return tuple(history.operations[number] for number in numbers.tolist())
+    return operations(history.columns, history.pairing.take(numbers))
 
 
 def part_of(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
