@@ -71,15 +71,25 @@ class _Story:
         self.others = [part for part in example.kept if part is not example.last]
 
     def lines(self, unanswered: Iterable[Unanswered]) -> list[str]:
-        """The operations; of many that only wrote what was read, the last few."""
+        """The operations; of many that only wrote what was read the last few, and none where it is about what was not."""
         sources = self.example.sources
-        folded = {part.operation.invocation for part in sources[:-NAMES_MAX] if len(sources) > SOURCES_MAX}
+        unsaid = sources[:-NAMES_MAX] if len(sources) > SOURCES_MAX else ()
+        unsaid = sources if len(sources) > NAMES_MAX and self.lacks(self.after()) else unsaid
+        folded = {part.operation.invocation for part in unsaid}
         folded &= {part.operation.invocation for part in self.others if part.operation.outcome is not Kind.FAIL}
         lines = [f"  {len(folded)} operations that wrote what was read, and"] if folded else []
         told = [part.operation for part in self.example.kept if part.operation.invocation not in folded]
         return lines + lines_of(
             told, self.model, {each.part.operation.invocation: self.fate(each) for each in unanswered}
         )
+
+    def lacks(self, operation: Operation | None) -> bool:
+        """Whether the answer is a list of elements, without one that this operation put there."""
+        if operation is None or not isinstance(self.answer, tuple):
+            return False
+        shown = [*map(identity, shown_by(self.model, call_of(self.model, self.last), self.answer))]
+        put = map(identity, put_by(self.model, call_of(self.model, operation)))
+        return shown == [*map(identity, self.answer)] and any(each not in shown for each in put)
 
     def fate(self, fate: Unanswered) -> str:
         """What an operation that nobody answered must have done, or may have."""

@@ -59,3 +59,13 @@ def test_of_a_long_answer_the_story_tells_what_it_lacks() -> None:
     story = check_linearizability(parse(f"{adds}1 invoke read\n1 ok read [{shown}]"), "set").anomaly.story
     assert story[0] == "After add(7) returned, read() must show 7; it returned 29 elements without it."
     assert len(story) < 10
+
+
+def test_who_added_the_other_elements_is_not_told_where_one_is_missing() -> None:
+    adds = "".join(f"0 invoke add {each}\n0 ok add\n" for each in range(6))
+    story = check_linearizability(parse(f"{adds}1 invoke read\n1 ok read [0,1,2,3,4]"), "set").anomaly.story
+    assert story[1:4] == (
+        "  5 operations that wrote what was read, and",
+        "  process 0: add(5) -> ok",
+        "  process 1: read() -> [0,1,2,3,4]",
+    )
