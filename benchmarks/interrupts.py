@@ -1,4 +1,4 @@
-"""How soon `upheld check` ends after Ctrl-C, whatever it is at: reading, an algorithm, a repair, a search, a story.
+"""How soon `upheld check` ends after Ctrl-C, whatever it is at: reading, an algorithm, a repair, a sweep, a search, a story.
 
     python benchmarks/interrupts.py [--operations 1000000] [--moments 10]
 
@@ -40,7 +40,8 @@ def main() -> None:
     orders = {
         "an algorithm": Order(model="queue", operations=asked.operations, processes=8),
         "a repair and its story": Order(model="kv", operations=asked.operations, processes=8, anomaly="stale-read"),
-        "a search": Order(model="bank", operations=5_000, processes=32),
+        "a sweep": Order(model="lru-cache", size=4, keys=8, operations=asked.operations // 10, processes=64),
+        "a sweep and a search": Order(model="bank", operations=5_000, processes=32),
     }
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "history.jsonl")

@@ -30,7 +30,7 @@ class OutOfBounds(NamedTuple):
         place: which sum.
         read, shown: the read, and what it showed.
         is_exact: whether it did show that; else it is an update, whose answer tells that the sum was so high, or so low.
-        earlier, known: a read that had ended when it began, None for the start; and what that showed.
+        earlier, known, was_exact: likewise of one that had ended when it began; None for the start.
         sign: 1 where it is too high, -1 where it is too low.
         helping: by how much the updates can have moved the sum that way that may have come between the two.
         hindering: by how much some moved it the other way that certainly did.
@@ -44,6 +44,7 @@ class OutOfBounds(NamedTuple):
     is_exact: bool
     earlier: int | None
     known: int
+    was_exact: bool
     sign: int
     helping: int
     hindering: int
@@ -59,8 +60,9 @@ class OutOfBounds(NamedTuple):
         limit, opposite = ("most", "least")[:: self.sign]
         bound = first + self.known + self.sign * (self.helping - self.hindering)
         found = "it found" if self.is_exact else f"by what its {read.action} answered, it found at {opposite}"
+        was = "was" if self.was_exact else f"was at {limit}"
         opening = (
-            f"{name[0].upper()}{name[1:]} was {first + self.known} {since}, so after that process {read.process} "
+            f"{name[0].upper()}{name[1:]} {was} {first + self.known} {since}, so after that process {read.process} "
             f"must find at {limit} {bound}; {found} {first + self.shown}."
         )
         helps, hinders = ("added", "taken away")[:: self.sign]
@@ -114,23 +116,23 @@ class _Sums:
         """Of each sum: the first read that is too high, and the first that is too low. O(operations) for each."""
         for place in range(len(added)):
             changes, low, high = (each[place, self.shard.form] for each in (added, lows, highs))
-            exact = np.where(low == high, low, np.nan)
-            for sign, shown in ((1, low), (-1, high)):
-                told = sign * changes, sign * shown, sign * exact
+            for sign, shown, most in ((1, low, high), (-1, high, low)):
+                told = sign * changes, sign * shown, sign * most
                 if (pair := self._too_high(*told)) is not None:
                     yield self._told(place, sign, *told, *pair)
 
-    def _too_high(self, changes: Any, shown: Any, exact: Any) -> tuple[int, int | None] | None:
+    def _too_high(self, changes: Any, shown: Any, most: Any) -> tuple[int, int | None] | None:
         """The first such read, and the last one before it that tells so; None for the start.
 
         Between two reads, the gains may have come that had begun by the end of the second and were not over before the first.
         At least so much was lost as is over before the second, less what had begun by the end of the first.
+        What one of the two adds itself comes after what it found.
         """
         gains, losses = np.maximum(changes, 0), np.where(self.ended == NEVER, 0, np.maximum(-changes, 0))
-        high = shown - _running(gains)[self.begun]
+        high = shown + gains - _running(gains)[self.begun]
         lost = _running(losses[self.by_end])[self.over]
-        base = exact - _running(gains[self.by_end])[self.over]
-        bases = base, base + _running(losses)[self.begun]
+        base = most - _running(gains[self.by_end])[self.over]
+        bases = base, base + _running(losses)[self.begun] - losses
         least = [np.fmin.accumulate(np.append(0, each[self.by_end]))[self.over] for each in bases]
         wrong = np.flatnonzero((high > least[0]) | (high + lost > least[1]))
         if not len(wrong):
@@ -141,17 +143,18 @@ class _Sums:
         return each, int(telling[-1]) if len(telling) else None
 
     def _told(
-        self, place: int, sign: int, changes: Any, shown: Any, exact: Any, each: int, earlier: int | None
+        self, place: int, sign: int, changes: Any, shown: Any, most: Any, each: int, earlier: int | None
     ) -> OutOfBounds:
         """With all gains that may have come between the two, and as few losses as it takes; they are added up anew.
 
         Raises:
             Contradiction: so the read is within its bounds.
         """
-        shard, known = self.shard, 0 if earlier is None else exact[earlier]
+        shard, known = self.shard, 0 if earlier is None else most[earlier]
         began, ended = (-1, -1) if earlier is None else (shard.began[earlier], shard.ended[earlier])
-        gains = np.flatnonzero((changes > 0) & (shard.began < shard.ended[each]) & (self.ended > began))
-        losses = np.flatnonzero((changes < 0) & (shard.began > ended) & (self.ended < shard.began[each]))
+        is_other, is_later = shard.began != shard.began[each], (shard.began > ended) | (shard.began == began)
+        gains = np.flatnonzero((changes > 0) & is_other & (shard.began < shard.ended[each]) & (self.ended > began))
+        losses = np.flatnonzero((changes < 0) & is_later & (self.ended < shard.began[each]))
         losses, gained = losses[np.argsort(changes[losses], kind="stable")], changes[gains].sum()
         lost = _running(-changes[losses])
         enough = np.searchsorted(lost, known + gained - shown[each], side="right")
@@ -162,9 +165,10 @@ class _Sums:
             place=place,
             read=int(shard.invocation[each]),
             shown=sign * int(shown[each]),
-            is_exact=bool(exact[each] == shown[each]),
+            is_exact=bool(most[each] == shown[each]),
             earlier=None if earlier is None else int(shard.invocation[earlier]),
             known=sign * int(known),
+            was_exact=earlier is None or bool(shown[earlier] == known),
             sign=sign,
             helping=int(gained),
             hindering=int(lost[enough]),

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import ClassVar, NamedTuple, Self
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
-from ..model import ActsAs, Call
+from ..model import ActsAs, Call, Shift, acts_as
 from .cell import present
+from .semaphore import Semaphore
 
 
 class LockState(NamedTuple):
@@ -27,6 +28,7 @@ class Mutex:
     """
 
     name: ClassVar = "mutex"
+    sums: ClassVar = Semaphore.sums
     actions: ClassVar = frozenset({"acquire", "release"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
 
@@ -37,6 +39,11 @@ class Mutex:
     def acts_as(self) -> ActsAs | None:
         """There is one permit, where nobody has it at first."""
         return None if self.initial().times else ActsAs("permits", {"acquire": "take", "release": "give"}, size=1)
+
+    @property
+    def shifts(self) -> Callable[[Call, Value | Missing], Iterator[Shift]] | None:
+        """Those of a semaphore, where it acts as one."""
+        return Semaphore().shifts if acts_as(self) else None
 
     def starting(self, value: Value) -> Self:
         """The same lock, held by `value` at first unless it was told who holds it."""

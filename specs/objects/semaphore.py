@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import ActsAs, Call
+from ..model import ActsAs, Call, Shift
 
 PERMITS_MET: Final = 256
 """A search starts late from each number of permits, where there are no more than these."""
@@ -22,6 +22,7 @@ class Semaphore:
     """
 
     name: ClassVar = "semaphore"
+    sums: ClassVar = (("the number of holders", 0),)
     actions: ClassVar = frozenset({"acquire", "release"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
 
@@ -59,6 +60,13 @@ class Semaphore:
         """There are few numbers of permits that may have been left."""
         for state in range(self._permits, -1, -1) if self._permits <= PERMITS_MET else ():
             yield from (state for _, answer in self.step(state, call) if answer is result)
+
+    def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
+        """What is taken or given back, and how many were out then."""
+        if call.action == "acquire":
+            yield Shift(0, 0, self._permits, self._permits) if result is False else Shift(0, 1, 0, self._permits - 1)
+        else:
+            yield Shift(0, 0, 0, 0) if result is False else Shift(0, -1, 1, self._permits)
 
     def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
         """How many are left, in words."""

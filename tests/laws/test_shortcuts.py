@@ -104,6 +104,8 @@ def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(nam
 
 LONG = HISTORIES // 40
 REPAIRED = ["cas-register", "kv", "lossy-map", "multi-register", "set", "queue", "stack", "deque", "bag", *STARTS]
+SUMS = ["bank", "counter", "multiset", "semaphore", "mutex"]
+STARTS_OF_SUMS = {"semaphore": 2}
 CACHE = {"model": "lru-cache", "size": 4, "keys": 8}
 CROWDED = [
     {"model": "kv"},
@@ -191,9 +193,9 @@ def test_an_append_that_nobody_answered_is_mended_where_it_was_seen_however_long
     assert isinstance(Linearizable().check(history), Upheld)
 
 
-@pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
+@pytest.mark.parametrize("name", SUMS)
 def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
-    model = MODELS[name](WORKLOADS[name].initial)
+    model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
     for seed in range(HISTORIES):
         case = prepare(history_of(name, model, Random(seed)), model)
         one, other = (engine_for(case, engine).search(case.shards) for engine in ("pure", native.ENGINE))
@@ -212,9 +214,9 @@ def swept_sums(history, model, steps_max):
     return [each.stuck is None for each in one]
 
 
-@pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
+@pytest.mark.parametrize("name", SUMS)
 def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
-    model, met = MODELS[name](WORKLOADS[name].initial), set()
+    model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), set()
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))
         case = prepare(history, model)
@@ -321,10 +323,10 @@ def test_a_sum_that_is_out_of_bounds_refutes_where_no_search_comes_to_an_end(nam
     assert Linearizable(steps_max=1_000).check(crowded).method == "the bounds of a sum"
 
 
-@pytest.mark.parametrize("name", ["bank", "counter", "multiset"])
+@pytest.mark.parametrize("name", SUMS)
 def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch) -> None:
     monkeypatch.setattr(bounds, "SOME", 0)
-    model = MODELS[name](WORKLOADS[name].initial)
+    model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
     cases = [prepare(history_of(name, model, Random(seed)), model) for seed in range(HISTORIES)]
     found = [(case, wrong) for case in cases if (wrong := bounds.out_of_bounds(case))]
     assert found

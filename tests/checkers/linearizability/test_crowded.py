@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from upheld import check_linearizability, native, read_history
@@ -69,3 +71,11 @@ def test_who_added_the_other_elements_is_not_told_where_one_is_missing() -> None
         "  process 0: add(5) -> ok",
         "  process 1: read() -> [0,1,2,3,4]",
     )
+
+
+@pytest.mark.parametrize("model", ["mutex", "semaphore"])
+def test_more_who_were_let_in_than_lost_releases_explain_are_counted(made, model) -> None:
+    story = check_linearizability(made(model, anomaly="double-acquire")).anomaly.story
+    assert story[0].startswith("The number of holders was 0")
+    added, released = map(int, re.findall(r"\d+", story[-1]))
+    assert added == released + 1
