@@ -2,9 +2,6 @@
 
 use rustc_hash::FxHashMap;
 
-/// So many elements are fetched before they are looked up: the processor then waits for several at once.
-const BATCH: usize = 1 << 10;
-
 /// What `tell` says of the place of each element of each answer among what was added, and where those of each answer
 /// begin, with the end.
 ///
@@ -12,26 +9,20 @@ const BATCH: usize = 1 << 10;
 /// answer, and for 2^32 of either. O(added + elements).
 pub fn places<Answer: Iterator<Item = Option<i64>>, Told>(
     added: impl Iterator<Item = Option<i64>>,
-    answers: impl Iterator<Item = Option<Answer>>,
+    answers: impl Iterator<Item = Answer>,
     tell: impl Fn(u32) -> Told,
 ) -> Option<(Vec<Told>, Vec<i64>)> {
     let added = added.collect::<Option<Vec<_>>>()?;
     let index = Index::new(&added)?;
-    let (mut elements, mut starts, mut batch) = (Vec::new(), vec![0], Vec::with_capacity(BATCH));
+    let (mut elements, mut starts) = (Vec::new(), vec![0]);
     let mut shown_by = vec![0; added.len()]; // the last answer that showed it, from 1
     for (number, answer) in (1u32..).zip(answers) {
-        let mut answer = answer?.peekable();
-        while answer.peek().is_some() {
-            for element in answer.by_ref().take(BATCH) {
-                batch.push(element?);
+        for element in answer {
+            let place = index.place(element?)?;
+            if std::mem::replace(&mut shown_by[place as usize], number) == number {
+                return None;
             }
-            for element in batch.drain(..) {
-                let place = index.place(element)?;
-                if std::mem::replace(&mut shown_by[place as usize], number) == number {
-                    return None;
-                }
-                elements.push(tell(place));
-            }
+            elements.push(tell(place));
         }
         starts.push(elements.len() as i64);
     }

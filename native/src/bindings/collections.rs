@@ -7,6 +7,9 @@ use pyo3::types::{PyInt, PyTuple};
 use super::{are_below, check, Integers, Lists};
 use crate::collections::places;
 
+/// So many objects stay in the first cache of the processor.
+const BATCH: usize = 256;
+
 /// Where each element of each answer stands among what was added, and where those of each answer begin, with the end.
 ///
 /// What was added, and answers, are numbers of values; an answer is a tuple, or None for nothing. None where something is no
@@ -43,15 +46,31 @@ fn elements<'py, Told: Element>(
     check(are_below(values.len(), added) && are_below(values.len(), answers))?;
     let empty = PyTuple::empty(py);
     let value = |&number: &i64| values.get_borrowed_item(number as usize).expect("numbers are below the count");
-    let answer = |number| {
-        let value = value(number);
-        let elements = if value.is_none() { empty.as_borrowed() } else { value.cast_exact::<PyTuple>().ok()? };
-        Some((0..elements.len()).map(move |at| integer(elements.get_borrowed_item(at).ok()?)))
+    let tuple = |value: Borrowed<'_, 'py, PyAny>| match value.is_none() {
+        true => Some(empty.clone()),
+        false => Some(value.cast_exact::<PyTuple>().ok()?.to_owned()),
     };
-    let found = places(added.iter().map(|number| integer(value(number))), answers.iter().map(answer), tell);
+    let Some(answers) = answers.iter().map(value).map(tuple).collect::<Option<Vec<_>>>() else { return Ok(None) };
+    let answers = answers.iter().map(|answer| integers(answer.iter_borrowed()));
+    let found = places(integers(added.iter().map(value)), answers, tell);
     Ok(found.map(|(places, starts)| (places.into_pyarray(py), starts.into_pyarray(py))))
 }
 
-fn integer(value: Borrowed<'_, '_, PyAny>) -> Option<i64> {
-    value.cast_exact::<PyInt>().ok()?.extract().ok() // a bool is no integer here
+/// Each as an integer; None where it or one near it is none, as a bool is here.
+///
+/// Objects lie all over the memory. The types of a batch are looked at in one loop, so that the processor waits for many at once.
+fn integers<'a, 'py, Values: Iterator<Item = Borrowed<'a, 'py, PyAny>>>(
+    mut values: Values,
+) -> impl Iterator<Item = Option<i64>> + use<'a, 'py, Values> {
+    let (mut batch, mut at, mut are_integers) = (Vec::new(), 0, true);
+    std::iter::from_fn(move || {
+        if at == batch.len() {
+            batch.clear();
+            batch.extend(values.by_ref().take(BATCH));
+            (at, are_integers) = (0, batch.iter().all(|value| value.is_exact_instance_of::<PyInt>()));
+        }
+        let value = batch.get(at)?;
+        at += 1;
+        Some(if are_integers { value.extract().ok() } else { None })
+    })
 }
