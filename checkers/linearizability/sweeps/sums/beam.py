@@ -12,7 +12,7 @@ import numpy as np
 from ...prepare import NEVER, Shard
 from ..retreats import Retreats, Swept, luck
 from .guess import START, SumsGuess
-from .ledger import Ledger, Postings
+from .ledger import Postings, SumsLedger
 
 PENDING, OLD, EARLY, DISTANT, LUCK = 1_200, 3_000, 200, 128, 128
 """The risk of a pending update, and what its age adds at most; of a complete one, for each span by which it is early; of several sums,
@@ -42,11 +42,11 @@ class _Mark(NamedTuple):
 
 def sweep_sums(shard: Shard, forms: Postings, count: int, steps_max: int) -> Swept:
     """Look for an order of a shard of so many sums; the deeds are that order."""
-    return _Beam(Ledger(shard, forms, count), steps_max).run()
+    return _Beam(SumsLedger(shard, forms, count), steps_max).run()
 
 
 class _Beam:
-    def __init__(self, ledger: Ledger, steps_max: int) -> None:
+    def __init__(self, ledger: SumsLedger, steps_max: int) -> None:
         ways = min(len(ledger.began) ** 2, WAYS_MIN) + ledger.span**3
         self.ledger, self.retreats = ledger, Retreats[_Mark](steps_max, ways)
         self.first = SumsGuess((0,) * ledger.count).settled(ledger)

@@ -7,7 +7,7 @@ from collections.abc import Hashable
 from typing import Final, NamedTuple
 
 from ...prepare import NEVER
-from .ledger import Ledger
+from .ledger import SumsLedger
 
 READ_OF_ONE, READ, REFUSAL = 700, 2_000, 300
 """By how much the risk falls for a read of one sum that is answered, for one of several, and for an update that is rightly refused."""
@@ -44,7 +44,7 @@ class SumsGuess(NamedTuple):
     idle: int = 0
     trail: int = START
 
-    def updates(self, ledger: Ledger) -> tuple[list[int], list[int]]:
+    def updates(self, ledger: SumsLedger) -> tuple[list[int], list[int]]:
         """The complete ones that may come next, and the pending ones; of those that do the same only the first."""
         first = dict[Hashable, int]()
         for each in (*self.open, *self.spare):
@@ -52,7 +52,7 @@ class SumsGuess(NamedTuple):
         found = [each for each in first.values() if ledger.adds[each]]
         return [each for each in found if each in self.open], [each for each in found if each in self.spare]
 
-    def after(self, ledger: Ledger, update: int) -> tuple[SumsGuess, list[int]]:
+    def after(self, ledger: SumsLedger, update: int) -> tuple[SumsGuess, list[int]]:
         """After an update; and what that answers."""
         sums = [*self.sums]
         for shift in ledger.shifts[update]:
@@ -60,7 +60,7 @@ class SumsGuess(NamedTuple):
         left, spare = (tuple(each for each in some if each != update) for some in (self.open, self.spare))
         return self._replace(sums=tuple(sums), open=left, spare=spare).settled(ledger)
 
-    def settled(self, ledger: Ledger) -> tuple[SumsGuess, list[int]]:
+    def settled(self, ledger: SumsLedger) -> tuple[SumsGuess, list[int]]:
         """After all that adds nothing and is possible, which is told besides; so more operations come to be open."""
 
         def stays(each: int) -> bool:
@@ -81,7 +81,7 @@ class SumsGuess(NamedTuple):
         guess = self._replace(open=tuple(left), spare=spare, begun=begun, paid=paid)
         return guess.aged(ledger, has_answered=bool(answered)), answered
 
-    def aged(self, ledger: Ledger, *, has_answered: bool) -> SumsGuess:
+    def aged(self, ledger: SumsLedger, *, has_answered: bool) -> SumsGuess:
         """With how near it has come to a read, and how idle it is."""
         waiting = [each for each in self.open if not ledger.adds[each]]
         if any(ledger.is_missed(each, self.sums) for each in waiting):

@@ -25,7 +25,7 @@ def are_small(forms: Postings) -> bool:
     )
 
 
-class Ledger:
+class SumsLedger:
     """A shard of so many sums.
 
     Attributes:

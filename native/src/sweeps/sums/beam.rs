@@ -5,7 +5,7 @@ use std::mem::{swap, take};
 use rustc_hash::FxHashSet;
 
 use super::guess::{SumsGuess, START};
-use super::ledger::{Ledger, Postings};
+use super::ledger::{Postings, SumsLedger};
 use crate::linearizability::{Shard, NEVER};
 use crate::sweeps::retreats::{luck, Poll, Retreats, Swept};
 
@@ -36,7 +36,7 @@ struct Move {
 }
 
 struct Beam<'a> {
-    ledger: Ledger<'a>,
+    ledger: SumsLedger<'a>,
     depth: u64,
     guesses: Vec<SumsGuess>,
     trail: Vec<(u32, u32)>,
@@ -46,7 +46,7 @@ struct Beam<'a> {
 
 /// Looks for an order of a shard; the deeds are that order.
 pub fn sweep<E>(shard: &Shard, forms: &Postings, poll: Poll<E>) -> Result<Swept, E> {
-    let ledger = Ledger::new(shard, forms);
+    let ledger = SumsLedger::new(shard, forms);
     let ways = (shard.form.len() as u64).pow(2).min(WAYS_MIN).saturating_add((ledger.span as u64).saturating_pow(3));
     let retreats = Retreats::new(shard.steps_max, ways);
     let guesses = vec![SumsGuess::first(&ledger, &mut vec![])];

@@ -1,6 +1,6 @@
 //! What the sums may be after some updates, and what can be done next.
 
-use super::ledger::Ledger;
+use super::ledger::SumsLedger;
 use crate::linearizability::NEVER;
 
 const READ_OF_ONE: i64 = 700;
@@ -23,14 +23,14 @@ pub struct SumsGuess {
 }
 
 impl SumsGuess {
-    pub fn first(ledger: &Ledger, answered: &mut Vec<u32>) -> Self {
+    pub fn first(ledger: &SumsLedger, answered: &mut Vec<u32>) -> Self {
         let mut first = Self { sums: vec![0; ledger.count], near: NEVER, trail: START, ..Self::default() };
         first.settle(ledger, answered);
         first
     }
 
     /// Finds the updates with their kinds, of the pending ones at most so many; answers how many are complete.
-    pub fn updates(&self, ledger: &Ledger, pending_max: usize, found: &mut Vec<(u32, u32)>) -> usize {
+    pub fn updates(&self, ledger: &SumsLedger, pending_max: usize, found: &mut Vec<(u32, u32)>) -> usize {
         let add = |some: &[u32], most: usize, found: &mut Vec<(u32, u32)>| {
             for (kind, each) in some.iter().filter_map(|&each| Some((ledger.kind(each)?, each))) {
                 if found.len() == most {
@@ -49,7 +49,7 @@ impl SumsGuess {
     }
 
     /// Becomes what another one is after an update; appends the reads that this answers.
-    pub fn follow(&mut self, other: &Self, ledger: &Ledger, update: u32, answered: &mut Vec<u32>) {
+    pub fn follow(&mut self, other: &Self, ledger: &SumsLedger, update: u32, answered: &mut Vec<u32>) {
         self.sums.clone_from(&other.sums);
         ledger.postings(update).iter().for_each(|posting| self.sums[posting.place] += posting.added);
         for (mine, its) in [(&mut self.open, &other.open), (&mut self.spare, &other.spare)] {
@@ -62,7 +62,7 @@ impl SumsGuess {
         self.settle(ledger, answered);
     }
 
-    fn settle(&mut self, ledger: &Ledger, answered: &mut Vec<u32>) {
+    fn settle(&mut self, ledger: &SumsLedger, answered: &mut Vec<u32>) {
         let (Self { sums, open, spare, begun, .. }, before) = (&mut *self, answered.len());
         let (mut near, mut is_missed) = (NEVER, false);
         let mut stays = |each: u32| {

@@ -43,7 +43,7 @@ impl Postings {
     }
 }
 
-pub struct Ledger<'a> {
+pub struct SumsLedger<'a> {
     pub shard: &'a Shard,
     forms: &'a Postings,
     pub count: usize,
@@ -53,7 +53,7 @@ pub struct Ledger<'a> {
     falls: Vec<bool>,
 }
 
-impl<'a> Ledger<'a> {
+impl<'a> SumsLedger<'a> {
     pub fn new(shard: &'a Shard, forms: &'a Postings) -> Self {
         let (count, unmoved) = (forms.count, vec![false; forms.count]);
         let mut this = Self { shard, forms, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
