@@ -150,6 +150,25 @@ def test_a_block_that_ends_its_workers_is_halved_down_to_the_seed_that_does_it(w
 
 
 @needs_dask
+def test_a_cluster_that_stumbles_over_an_unstarted_worker_at_its_end_costs_no_result(
+    works: ModuleType, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = importlib.import_module("distributed").LocalCluster
+    close = cluster.close
+
+    def stumbling(self: Any, **options: Any) -> None:
+        monkeypatch.undo()
+        close(self, **options)
+        raise AssertionError("can only join a started process")
+
+    monkeypatch.setattr(cluster, "close", stumbling)
+    with started(engines.engine("dask", jobs=1)) as engine:
+        engine.submit(Job("squares", works.square, [3]))
+        results = by_seed(list(engine.completed()))
+    assert results == {("squares", 3): 9}
+
+
+@needs_dask
 def test_an_answer_that_was_lost_with_its_worker_is_found_again(
     works: ModuleType, monkeypatch: pytest.MonkeyPatch
 ) -> None:

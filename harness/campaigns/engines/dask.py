@@ -230,7 +230,7 @@ def _cluster(jobs: int) -> Iterator[Any]:
         try:
             yield cluster
         finally:
-            with suppress(TimeoutError):
+            with suppress(TimeoutError, AssertionError):  # dask joins a worker that it was about to start anew
                 cluster.close(timeout=CLOSE_S)
 
 
