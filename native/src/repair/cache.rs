@@ -6,7 +6,7 @@ use super::cells::{Cells, FINDS, LEAVES};
 use super::doers::Doers;
 use super::lineup::Lineup;
 use super::remedies::Remedies;
-use super::{Fact, Object, NONE};
+use super::{Fact, Object, Poll, NONE};
 
 /// In place of a cell: all of them.
 const ALL: i64 = -1;
@@ -23,11 +23,19 @@ pub struct Cache<'a> {
 }
 
 impl<'a> Cache<'a> {
-    pub fn new(cells: Cells<'a>, facts: &'a [&'a [Fact]], spans: &[(u32, u32)], start: i64, room: usize) -> Self {
+    pub fn new<E>(
+        cells: Cells<'a>,
+        facts: &'a [&'a [Fact]],
+        spans: &[(u32, u32)],
+        start: i64,
+        room: usize,
+        poll: Poll<E>,
+    ) -> Result<Self, E> {
         let is_use: Vec<bool> = facts.iter().map(|mine| (mine[0][0], mine[0][2]) != (FINDS, start)).collect();
         let users = (0..).zip(facts).filter(|&(each, _)| is_use[each as usize]);
-        let users = Doers::new(users.flat_map(|(each, mine)| [(ALL, each), (mine[0][1], each)]).collect(), spans);
-        Cache { cells, facts, is_use, users, room, uses: vec![], last: FxHashMap::default() }
+        let users =
+            Doers::new(users.flat_map(|(each, mine)| [(ALL, each), (mine[0][1], each)]).collect(), spans, poll)?;
+        Ok(Cache { cells, facts, is_use, users, room, uses: vec![], last: FxHashMap::default() })
     }
 
     fn cell(&self, each: u32) -> i64 {

@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 use super::doers::Doers;
 use super::lineup::Lineup;
 use super::remedies::Remedies;
-use super::{Fact, Object, NONE};
+use super::{Fact, Object, Poll, NONE};
 
 pub const FINDS: i64 = 0;
 const MISSES: i64 = 1;
@@ -53,7 +53,13 @@ fn key(kind: i64, cell: i64, value: i64) -> i64 {
 }
 
 impl<'a> Cells<'a> {
-    pub fn new(facts: &'a [&'a [Fact]], spans: &[(u32, u32)], start: i64, joins: &'a Joins) -> Self {
+    pub fn new<E>(
+        facts: &'a [&'a [Fact]],
+        spans: &[(u32, u32)],
+        start: i64,
+        joins: &'a Joins,
+        poll: Poll<E>,
+    ) -> Result<Self, E> {
         let (mut keyed, mut writes) = (vec![], FxHashMap::default());
         for (each, &mine) in (0..).zip(facts) {
             for &[kind, cell, value] in mine {
@@ -63,7 +69,7 @@ impl<'a> Cells<'a> {
                 }
             }
         }
-        Cells { facts, joins, writes, writers: Doers::new(keyed, spans) }
+        Ok(Cells { facts, joins, writes, writers: Doers::new(keyed, spans, poll)? })
     }
 
     /// How the reader could find this value in the cell.

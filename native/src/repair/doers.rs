@@ -6,12 +6,14 @@ use rustc_hash::FxHashMap;
 
 use super::lineup::Lineup;
 use super::remedies::Remedies;
-use super::NONE;
+use super::{Poll, NONE};
 
 /// So many that nobody answered are looked at, and so many others beyond the time that has come.
 const FEW: usize = 16;
 /// So many that completed are.
 const MANY: usize = 256;
+/// So many entries are sorted between two polls.
+const AT_ONCE: usize = 1 << 16;
 
 pub struct Doers {
     /// Twice the key and 1 if it is pending, where it began, and the operation; sorted.
@@ -23,13 +25,13 @@ pub struct Doers {
 }
 
 impl Doers {
-    pub fn new(keyed: Vec<(i64, u32)>, spans: &[(u32, u32)]) -> Self {
+    pub fn new<E>(keyed: Vec<(i64, u32)>, spans: &[(u32, u32)], poll: Poll<E>) -> Result<Self, E> {
         let entry = |(key, each): (i64, u32)| {
             let (began, ended) = spans[each as usize];
             (2 * key + i64::from(ended == NONE), began, each)
         };
         let mut entries: Vec<_> = keyed.into_iter().map(entry).collect();
-        entries.sort_unstable();
+        sort(&mut entries, poll)?;
         let mut latest = Vec::with_capacity(entries.len());
         for some in entries.chunk_by(|one, other| one.0 == other.0) {
             let mut last = 0;
@@ -38,7 +40,7 @@ impl Doers {
                 latest.push(last);
             }
         }
-        Doers { entries, latest, spent: RefCell::default() }
+        Ok(Doers { entries, latest, spent: RefCell::default() })
     }
 
     /// Those of a key that were open at some time from `since` to `until`. Where they are too many, the remedies are a guess.
@@ -74,5 +76,30 @@ impl Doers {
             *at += 1;
         }
         (*at < until).then(|| self.entries[*at].2)
+    }
+}
+
+/// Halves them at their median until a part is short, so that an interrupt need not wait for all of them.
+fn sort<T: Ord, E>(entries: &mut [T], poll: Poll<E>) -> Result<(), E> {
+    if entries.len() <= AT_ONCE {
+        entries.sort_unstable();
+        return Ok(());
+    }
+    poll()?;
+    let (lower, _, higher) = entries.select_nth_unstable(entries.len() / 2);
+    sort(lower, poll)?;
+    sort(higher, poll)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_sort_is_one_and_can_be_stopped() {
+        let mut entries: Vec<usize> = (0..5 * AT_ONCE).map(|at| at * 7919 % 10_007).collect();
+        assert_eq!(sort(&mut entries, &mut || Err("enough")), Err("enough"));
+        assert_eq!(sort(&mut entries, &mut || Ok::<(), ()>(())), Ok(()));
+        assert!(entries.is_sorted());
     }
 }

@@ -20,6 +20,9 @@ pub use solver::{PATIENCE, STEP};
 /// No operation, no place; and where a pending operation ends.
 const NONE: u32 = u32::MAX;
 
+/// Is called now and then; where it fails, everything stops.
+type Poll<'a, E> = &'a mut dyn FnMut() -> Result<(), E>;
+
 /// What an operation does or sees: its kind, by the numbers of an object; a cell or an end; and a value.
 pub type Fact = [i64; 3];
 
@@ -68,31 +71,38 @@ trait Object {
     }
 }
 
-/// Looks for an order of a shard. `poll` is called now and then; where it fails, everything stops.
-pub fn repair<E>(
-    shard: &Shard,
-    facts: &Facts,
-    kind: &Kind,
-    poll: &mut dyn FnMut() -> Result<(), E>,
-) -> Result<Repaired, E> {
+/// Looks for an order of a shard.
+pub fn repair<E>(shard: &Shard, facts: &Facts, kind: &Kind, poll: Poll<E>) -> Result<Repaired, E> {
     let of = |&form: &u32| &facts.all[facts.starts[form as usize] as usize..facts.starts[form as usize + 1] as usize];
     let optional: Vec<bool> = shard.form.iter().map(|&form| facts.optional[form as usize]).collect();
     let facts: Vec<&[Fact]> = shard.form.iter().map(of).collect();
     let place = |&at: &i64| u32::try_from(at).unwrap_or(NONE);
     let mut spans: Vec<_> = shard.began.iter().map(place).zip(shard.ended.iter().map(place)).collect();
     match kind {
-        Kind::Cells { start, room: 0, joins } => {
-            Solver::new(cells::Cells::new(&facts, &spans, *start, joins), Lineup::new(&spans, optional))
-                .run(shard.steps_max, poll)
-        }
         Kind::Cells { start, room, joins } => {
-            let cache =
-                cache::Cache::new(cells::Cells::new(&facts, &spans, *start, joins), &facts, &spans, *start, *room);
-            Solver::new(cache, Lineup::new(&spans, optional)).run(shard.steps_max, poll)
+            let cells = cells::Cells::new(&facts, &spans, *start, joins, poll)?;
+            if *room == 0 {
+                return solved(cells, &spans, optional, shard.steps_max, poll);
+            }
+            let cache = cache::Cache::new(cells, &facts, &spans, *start, *room, poll)?;
+            solved(cache, &spans, optional, shard.steps_max, poll)
         }
         Kind::Row { room, reach } => {
-            Solver::new(row::Row::new(&facts, &mut spans, *room, *reach), Lineup::new(&spans, optional))
-                .run(shard.steps_max, poll)
+            let row = row::Row::new(&facts, &mut spans, *room, *reach, poll)?;
+            solved(row, &spans, optional, shard.steps_max, poll)
         }
     }
+}
+
+fn solved<E>(
+    object: impl Object,
+    spans: &[(u32, u32)],
+    optional: Vec<bool>,
+    steps_max: u64,
+    poll: Poll<E>,
+) -> Result<Repaired, E> {
+    poll()?;
+    let lineup = Lineup::new(spans, optional);
+    poll()?;
+    Solver::new(object, lineup).run(steps_max, poll)
 }

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use super::doers::Doers;
 use super::lineup::Lineup;
 use super::remedies::Remedies;
-use super::{Fact, Object, NONE};
+use super::{Fact, Object, Poll, NONE};
 
 const ADDS: i64 = 0;
 const TAKES: i64 = 1;
@@ -40,7 +40,13 @@ pub struct Row {
 
 impl Row {
     /// Adds the operations by which elements may vanish to `spans`.
-    pub fn new(facts: &[&[Fact]], spans: &mut Vec<(u32, u32)>, room: usize, reach: usize) -> Self {
+    pub fn new<E>(
+        facts: &[&[Fact]],
+        spans: &mut Vec<(u32, u32)>,
+        room: usize,
+        reach: usize,
+        poll: Poll<E>,
+    ) -> Result<Self, E> {
         let told = || (0..).zip(facts.iter().map(|mine| mine[0]));
         let adders: FxHashMap<i64, u32> =
             told().filter(|(_, fact)| fact[0] == ADDS).map(|(each, fact)| (fact[2], each)).collect();
@@ -65,8 +71,8 @@ impl Row {
             }
         }
         let changes = (0..).zip(&deeds).filter(|_| room > 0).map(|(each, deed)| (deed.0, each));
-        let (changes, gone) = (Doers::new(changes.collect(), spans), vec![(NONE, 0); facts.len()]);
-        Row { deeds, takers, changes, room, reach, held: VecDeque::new(), gone, lost, vanished: [vec![], vec![]] }
+        let (changes, gone) = (Doers::new(changes.collect(), spans, poll)?, vec![(NONE, 0); facts.len()]);
+        Ok(Row { deeds, takers, changes, room, reach, held: VecDeque::new(), gone, lost, vanished: [vec![], vec![]] })
     }
 
     /// Where the element stands that has so many others between it and this end.

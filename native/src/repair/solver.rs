@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 use super::lineup::Lineup;
 use super::precedences::{Name, Precedences};
 use super::remedies::{Pair, Remedies, DEAR};
-use super::{Object, Repaired, NONE};
+use super::{Object, Poll, Repaired, NONE};
 
 /// After so many operations all that was settled and learnt is forgotten; the order stays.
 const MEMORY: usize = 1 << 12;
@@ -41,7 +41,7 @@ impl<O: Object> Solver<O> {
         Solver { object, lineup, precedences, played: 0, lessons, watched, doubted, conflicts: 0, chosen }
     }
 
-    pub fn run<E>(mut self, steps_max: u64, poll: &mut dyn FnMut() -> Result<(), E>) -> Result<Repaired, E> {
+    pub fn run<E>(mut self, steps_max: u64, poll: Poll<E>) -> Result<Repaired, E> {
         let (mut forgotten, mut polled, mut stuck) = (0, 0, None);
         let mut limit = steps_max / PATIENCE;
         loop {
