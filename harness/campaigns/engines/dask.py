@@ -230,8 +230,17 @@ def _cluster(jobs: int) -> Iterator[Any]:
         try:
             yield cluster
         finally:
-            with suppress(TimeoutError, AssertionError):  # dask joins a worker that it was about to start anew
-                cluster.close(timeout=CLOSE_S)
+            _close(cluster)
+
+
+def _close(cluster: Any) -> None:
+    """It may take too long, or join a worker that it was about to start anew; neither costs a result."""
+    try:
+        with suppress(TimeoutError):
+            cluster.close(timeout=CLOSE_S)
+    except AssertionError as error:
+        if "can only join a started process" not in str(error):
+            raise
 
 
 # --- on a worker
