@@ -29,7 +29,8 @@ class OutOfBounds(NamedTuple):
         ended: where it ended.
         place: which sum.
         read, shown: the read, and what it showed.
-        is_exact: whether it did show that; else it is an update, whose answer tells that the sum was so high, or so low.
+        is_update: whether it is one, whose answer tells what it found.
+        is_exact: whether it did show that; else it tells that the sum was so high, or so low.
         earlier, known, was_exact: likewise of one that had ended when it began; None for the start.
         sign: 1 where it is too high, -1 where it is too low.
         helping: by how much the updates can have moved the sum that way that may have come between the two.
@@ -41,6 +42,7 @@ class OutOfBounds(NamedTuple):
     place: int
     read: int
     shown: int
+    is_update: bool
     is_exact: bool
     earlier: int | None
     known: int
@@ -59,7 +61,8 @@ class OutOfBounds(NamedTuple):
         since = "at first" if self.earlier is None else f"for process {told[self.earlier].process}"
         limit, opposite = ("most", "least")[:: self.sign]
         bound = first + self.known + self.sign * (self.helping - self.hindering)
-        found = "it found" if self.is_exact else f"by what its {read.action} answered, it found at {opposite}"
+        found = f"by what its {read.action} answered, it found" if self.is_update else "it found"
+        found += "" if self.is_exact else f" at {opposite}"
         was = "was" if self.was_exact else f"was at {limit}"
         opening = (
             f"{name[0].upper()}{name[1:]} {was} {first + self.known} {since}, so after that process {read.process} "
@@ -165,6 +168,7 @@ class _Sums:
             place=place,
             read=int(shard.invocation[each]),
             shown=sign * int(shown[each]),
+            is_update=bool(changes[each] or most[each] != shown[each]),
             is_exact=bool(most[each] == shown[each]),
             earlier=None if earlier is None else int(shard.invocation[earlier]),
             known=sign * int(known),

@@ -77,5 +77,7 @@ def test_who_added_the_other_elements_is_not_told_where_one_is_missing() -> None
 def test_more_who_were_let_in_than_lost_releases_explain_are_counted(made, model) -> None:
     story = check_linearizability(made(model, anomaly="double-acquire")).anomaly.story
     assert story[0].startswith("The number of holders was 0")
-    added, released = map(int, re.findall(r"\d+", story[-1]))
-    assert added == released + 1
+    counted = re.findall(r"(\d+) times: (\w+)", "\n".join(story))
+    acquires, releases = (sum(int(often) for often, told in counted if told == name) for name in ("acquire", "release"))
+    assert acquires == releases + 2  # one of them is the acquire that cannot be
+    assert [*map(int, re.findall(r"\d+", story[-1]))] == [acquires - 1, releases]
