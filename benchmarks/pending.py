@@ -1,10 +1,10 @@
 """What operations cost that never completed.
 
-    python benchmarks/pending.py [--pending 0 4 8 12 16 24]
+    python benchmarks/pending.py [--pending 0 4 8 12 16 24] [--operations 100000]
 
 First how many configurations the search looks at until it knows that a history of a register has no order: 3,000 operations of 5
 clients, of which the last ones saw what nobody wrote, with five different values and with a thousand. Then the processor
-seconds from events in memory to a verdict, for 100,000 operations of 8 clients on objects that need no search.
+seconds from events in memory to a verdict, for so many operations of 8 clients on objects that need no search.
 """
 
 from __future__ import annotations
@@ -26,7 +26,6 @@ from upheld.specs.objects import CasRegister
 OPERATIONS: Final = 3_000
 CLIENTS: Final = 5
 HISTORIES: Final = 5
-DIRECT_OPERATIONS: Final = 100_000
 STEPS_MAX: Final = 6_000_000
 DIRECT: Final = (
     "register",
@@ -73,22 +72,24 @@ def configurations(values: int, pending: int) -> str:
     return f"{median(steps):,}"
 
 
-def seconds(name: str, pending: int) -> str:
+def seconds(name: str, operations: int, pending: int) -> str:
     """The processor time that a history takes to be decided without a search."""
     with ProcessPoolExecutor(1) as alone:
-        return f"{alone.submit(measured, name, [DIRECT_OPERATIONS], 8, pending).result()[0][0]:.3f}"
+        return f"{alone.submit(measured, name, [operations], 8, pending).result()[0][0]:.3f}"
 
 
 def main() -> None:
     """Print both tables."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--pending", type=int, nargs="+", default=[0, 4, 8, 12, 16, 24], metavar="COUNT")
-    counts = parser.parse_args().pending
+    parser.add_argument("--operations", type=int, default=100_000, help="of the second table")
+    asked = parser.parse_args()
+    counts = asked.pending
     print("pending".ljust(16), *(f"{count:>12}" for count in counts))
     for name, values in (("5 values", 5), ("1,000 values", 1_000)):
         print(name.ljust(16), *(f"{configurations(values, count):>12}" for count in counts), flush=True)
     for name in DIRECT:
-        print(name.ljust(16), *(f"{seconds(name, count):>12}" for count in counts), flush=True)
+        print(name.ljust(16), *(f"{seconds(name, asked.operations, count):>12}" for count in counts), flush=True)
 
 
 if __name__ == "__main__":

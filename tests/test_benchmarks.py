@@ -1,0 +1,37 @@
+"""The commands behind the figures of linearizability still run. At these sizes they measure nothing."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld import native
+
+BENCHMARKS = Path(__file__).resolve().parents[1] / "benchmarks"
+
+PRINTS = {
+    "direct.py queue --operations 100 1000 --clients 8": "queue",
+    "pending.py --pending 1 --operations 100": "1,000 values",
+    "crowds.py bank --operations 100 --seeds 1 --clients 4 --pending 0": "bank",
+    "reading.py jsonl --events 1000": "jsonl",
+    "linearizability.py --operations 100": "yardstick",
+    "porcupine/race.py --help": "--sample",
+    "mutants.py --help": "--histories",
+    "interrupts.py --help": "--moments",
+}
+
+
+@pytest.mark.skipif(native.core is None, reason="they measure the native core")
+@pytest.mark.parametrize("line", PRINTS)
+def test_it_prints_its_table(line) -> None:
+    script, *arguments = line.split()
+    beside = {name: value for name, value in os.environ.items() if name != "PYTHONSAFEPATH"}  # they import each other
+    done = subprocess.run(
+        [sys.executable, BENCHMARKS / script, *arguments], env=beside, capture_output=True, text=True, check=False
+    )
+    assert (done.returncode, done.stderr) == (0, "")
+    assert PRINTS[line] in done.stdout
