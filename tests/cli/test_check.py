@@ -129,6 +129,15 @@ class TestAVerdictThatHangsOnAnAssumption:
         assert absent.endswith("; with --nil-read unknown nothing is proven")
         assert unknown.endswith("; if it says that nothing was there, the verdict is refuted")
 
+    def test_names_it_though_the_story_has_no_read_of_null(self, upheld: Callable[..., Any]) -> None:
+        """Only the get tells that the delete came after the put."""
+        lines = (
+            "0 invoke put 1; 1 invoke delete; 0 ok put; 1 ok delete; 0 invoke get; 0 ok get null; 0 invoke cas [null,2]"
+        )
+        name = write("refused.txt", f"{lines}; 0 ok cas false".replace("; ", "\n"))
+        (note,) = [note for note in notes(upheld("check", name, "--json", "--model", "kv")) if "null" in note]
+        assert note.endswith("; with --nil-read unknown the verdict is upheld")
+
     def test_names_the_initial_value_that_would_turn_it(self, upheld: Callable[..., Any]) -> None:
         name = write("initial.txt", "0 invoke read\n0 ok read 5\n1 invoke write 6\n1 ok write\n")
         result = upheld("check", name, "--json")
