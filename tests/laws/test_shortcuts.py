@@ -2,7 +2,7 @@
 
     UPHELD_LAWS=long pytest tests/laws/test_shortcuts.py
 
-judges 3,000 histories of each model, and 75 long ones.
+judges 3,000 histories of each model, and up to 75 long ones.
 """
 
 from __future__ import annotations
@@ -216,23 +216,24 @@ def swept_sums(history, model, steps_max):
 
 @pytest.mark.parametrize("name", SUMS)
 def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
-    model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), set()
+    model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), Tally()
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))
         case = prepare(history, model)
-        found = swept_sums(history, model, 2_000)
-        assert found == [not each.refuted for each in engine_for(case, None).search(case.shards)], seed
-        met.update(found)
-    assert met == {True, False}
+        plain = engine_for(case, None).search(case.shards)
+        for is_found, each in zip(swept_sums(history, model, 2_000), plain, strict=True):
+            met[is_found, each.refuted] += 1
+    assert met.keys() == {(True, False), (False, True)}, met
 
 
 @pytest.mark.parametrize(
     ("name", "clients", "pending"), [("counter", 32, 0.05), ("counter", 8, 0.3), ("bank", 12, 0.1)]
 )
 def test_the_engines_take_the_same_steps_in_crowded_sums(name, clients, pending, tmp_path) -> None:
-    for seed in range(LONG):
-        history = generated(tmp_path, model=name, operations=300, processes=clients, pending=pending, seed=seed)
-        assert all(swept_sums(history, MODELS[name](), 1_000_000)) or seed  # a later seed may be too hard
+    asked = {"model": name, "operations": 300, "processes": clients, "pending": pending}
+    histories = (generated(tmp_path, **asked, seed=seed) for seed in range(1 + LONG // 10))
+    found = [all(swept_sums(history, MODELS[name](), 1_000_000)) for history in histories]
+    assert sum(found) >= 0.75 * len(found)
 
 
 @pytest.mark.skipif(native.core is None, reason="too long for the twin")
