@@ -261,6 +261,8 @@ def test_engines_and_definition_agree_and_their_evidence_holds() -> None:
     @given(st.sampled_from(sorted(WORLDS)), moves, lies)
     @example("register", [2444, 0, 0, 0, 0, 0, 0, 83, 319, 328, 2444, 0, 220, 0, 0], [9])  # a write that fails late
     @example("adder", [37, 0, 0, 0, 0, 0, 0, 0, 0, 250, 0, 26, 92, 189, 133], [44213])  # a read under way for long
+    @example("initial", [838, 0, 0, 2, 68, 28, 0, 44, 0, 56701, 48, 0, 38, 450, 54], [209])  # a writer for a later cas
+    @example("kv", [3, 3, 1492, 3901, 40, 9, 3500, 8938, 0, 236, 40, 0, 0, 0, 58], [5])  # another key needs a lost put
     def agree(name: str, moves: list[int], lies: list[int]) -> None:
         world = WORLDS[name]
         history, model = history_of(world, moves, lies), world.make()
@@ -292,11 +294,13 @@ def holds(verdict: Refuted, history: History, world: World) -> None:
     assert part is not None
     assert event == first_impossible_event(history, model)
     assert not is_linearizable(part, model)
-    assert is_linearizable(part.filter(lambda each: each.index < event), model)
     last = next(each for each in anomaly.operations if each.completion == event)
+    if last.outcome is Kind.OK or "nobody answered" not in str(anomaly):  # what failed may have needed one of those
+        assert is_linearizable(part.filter(lambda each: each.index < event), model)
     if last.outcome is Kind.OK and last.result is not MISSING and not hasattr(model, "accepts"):
         answers = list({repr(answer): answer for answer in (*world.lies, last.result)}.values())
-        silent = [each for each in history.operations if each.is_pending and each not in anomaly.operations]
+        left_out = (each for each in history.operations if each.key == last.key and each not in anomaly.operations)
+        silent = [each for each in left_out if each.is_pending]
         rest = history if "nobody answered" not in str(anomaly) else history.without(silent)
         if not is_linearizable(
             rest.filter(lambda each: each.index < event), model
@@ -307,7 +311,7 @@ def holds(verdict: Refuted, history: History, world: World) -> None:
         assert allowed(mine, last, answers, model) == expected, f"{history}\n{anomaly}"
         if expected and last.key is None and expected.isdisjoint({"None", "True", "False"}):
             for one in mine.operations:
-                if not same(one, last) and not wrote_what_was_read(one, mine.operations):
+                if not same(one, last) and not wrote_what_was_read(one, anomaly.operations):
                     without = allowed(mine.without([one]), last, answers, model)
                     assert without != expected, f"{one} can be left out of {anomaly}"
 
