@@ -11,6 +11,9 @@ use crate::parted::parted;
 
 const STACK: Kind = Kind { order, due, because };
 
+/// So many elements are fetched from memory at once: they lie apart, and one by one each would be waited for.
+const AT_ONCE: usize = 256;
+
 /// What lies there, the last one on top.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Stack(Vec<u32>);
@@ -36,10 +39,13 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
     let elements = 0..contents.elements.len() as u32;
     let (lasting, brief): (Vec<u32>, Vec<u32>) = elements.partition(|&each| lasts(contents, each));
     let mut pile = Pile::new(contents, &lasting);
-    for each in pile.order(&lasting).map_err(|stuck| Clash::between(contents, stuck))? {
-        let mut row = row(contents, each, &pile.moments);
-        nested.place(&contents.elements[each as usize], &mut row);
-        row.into_iter().for_each(|(moment, _)| nested.mark(moment));
+    for some in pile.order(&lasting).map_err(|stuck| Clash::between(contents, stuck))?.chunks(AT_ONCE) {
+        let fetched: Vec<Element> = some.iter().map(|&each| contents.elements[each as usize]).collect();
+        for (&each, element) in some.iter().zip(&fetched) {
+            let mut row = row(contents, each, &pile.moments);
+            nested.place(element, &mut row);
+            row.into_iter().for_each(|(moment, _)| nested.mark(moment));
+        }
     }
     for each in brief {
         let element = &contents.elements[each as usize];

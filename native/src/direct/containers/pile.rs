@@ -4,11 +4,20 @@ use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
-use super::{Contents, Depth, Waiting, Window};
+use super::{Contents, Depth, Element, Waiting, Window};
 use crate::direct::NEVER;
 
-pub struct Pile<'a> {
-    contents: &'a Contents,
+/// All that is asked of an element when its last operation has its moment; it lies together, to be fetched from memory once.
+#[derive(Clone, Copy)]
+struct Lying {
+    /// How many operations on it wait for their moment.
+    left: u32,
+    /// It is certainly inside between these.
+    after: u32,
+    before: u32,
+}
+
+pub struct Pile {
     depth: Depth,
     /// The operations with their elements, in the order of their beginnings; then the looks at each element once more.
     operations: Vec<(u32, u32)>,
@@ -16,16 +25,15 @@ pub struct Pile<'a> {
     /// Where all of them are, and the looks at each element.
     all: Range<usize>,
     looks: Vec<Range<u32>>,
-    /// How many operations on each element wait for their moment.
-    left: Vec<u32>,
+    lying: Vec<Lying>,
     /// When each operation takes effect; NEVER as long as it waits.
     pub moments: Vec<u32>,
     /// Moments at which each element is the only one.
     alone: FxHashMap<u32, Vec<Window>>,
 }
 
-impl<'a> Pile<'a> {
-    pub fn new(contents: &'a Contents, elements: &[u32]) -> Self {
+impl Pile {
+    pub fn new(contents: &Contents, elements: &[u32]) -> Self {
         let mut operations = Vec::with_capacity(2 * elements.len());
         for &each in elements {
             let element = &contents.elements[each as usize];
@@ -42,18 +50,18 @@ impl<'a> Pile<'a> {
             looks[each as usize] = begin as u32..operations.len() as u32;
         }
         let waiting = Waiting::new(operations.iter().map(|&(window, _, _)| window));
+        let lying = |each: &Element| Lying { left: 0, after: each.added.last, before: each.taken.first };
         let mut this = Self {
-            contents,
             depth: Depth::new(contents),
             operations: operations.into_iter().map(|(_, operation, element)| (operation, element)).collect(),
             waiting,
             all,
             looks,
-            left: vec![0; contents.elements.len()],
+            lying: contents.elements.iter().map(lying).collect(),
             moments: vec![NEVER; contents.moments.windows.len()],
             alone: FxHashMap::default(),
         };
-        this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.left[element as usize] += 1);
+        this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.lying[element as usize].left += 1);
         elements.iter().for_each(|&each| this.count(each, 1));
         this
     }
@@ -69,7 +77,7 @@ impl<'a> Pile<'a> {
             clear.drain(..).for_each(|stretch| self.serve(self.all.clone(), stretch, &mut free));
             if free.is_empty() {
                 let Some((moment, element)) = self.depth.take_alone() else {
-                    return Err(elements.iter().copied().filter(|&each| self.left[each as usize] > 0).collect());
+                    return Err(elements.iter().copied().filter(|&each| self.lying[each as usize].left > 0).collect());
                 };
                 let moment = Window { first: moment, last: moment };
                 self.alone.entry(element).or_default().push(moment);
@@ -92,14 +100,14 @@ impl<'a> Pile<'a> {
             let (operation, element) = self.operations[found];
             if self.moments[operation as usize] == NEVER {
                 self.moments[operation as usize] = moment;
-                self.left[element as usize] -= 1;
-                free.extend((self.left[element as usize] == 0).then_some(element));
+                self.lying[element as usize].left -= 1;
+                free.extend((self.lying[element as usize].left == 0).then_some(element));
             }
         }
     }
 
     fn count(&mut self, element: u32, times: i32) {
-        let lasts = &self.contents.elements[element as usize];
-        self.depth.count(element, times, lasts.added.last, lasts.taken.first);
+        let Lying { after, before, .. } = self.lying[element as usize];
+        self.depth.count(element, times, after, before);
     }
 }
