@@ -21,7 +21,7 @@ pub use solver::{PATIENCE, STEP};
 const NONE: u32 = u32::MAX;
 
 /// Is called now and then; where it fails, everything stops.
-type Poll<'a, E> = &'a mut dyn FnMut() -> Result<(), E>;
+pub type Poll<'a, E> = &'a mut dyn FnMut() -> Result<(), E>;
 
 /// What an operation does or sees: its kind, by the numbers of an object; a cell or an end; and a value.
 pub type Fact = [i64; 3];

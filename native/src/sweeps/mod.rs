@@ -5,4 +5,4 @@ pub mod evictions;
 mod retreats;
 pub mod sums;
 
-pub use retreats::{Poll, Swept};
+pub use retreats::Swept;

@@ -2,16 +2,13 @@
 
 use std::collections::VecDeque;
 
-use crate::repair::{PATIENCE, STEP};
+use crate::repair::{Poll, PATIENCE, STEP};
 
 const MARKS: usize = 256;
 const DOUBLINGS_MAX: u32 = 10;
 const GOLDEN: u64 = 0x9E37_79B9_7F4A_7C15;
 /// After so much work it asks whether to stop.
 const POLL: u64 = 1 << 16;
-
-/// Is called now and then; where it fails, everything stops.
-pub type Poll<'a, E> = &'a mut dyn FnMut() -> Result<(), E>;
 
 /// The operations that were done; or else one that was due where it is stuck.
 pub struct Swept {

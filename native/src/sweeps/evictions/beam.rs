@@ -8,7 +8,8 @@ use super::guess::{CacheGuess, Trail};
 use super::moment::CacheMoment;
 use super::risks::Risks;
 use super::{CacheCall, HIT, MISS, NEVER, PUT};
-use crate::sweeps::retreats::{Poll, Retreats, Swept};
+use crate::repair::Poll;
+use crate::sweeps::retreats::{Retreats, Swept};
 
 struct Mark {
     passed: usize,

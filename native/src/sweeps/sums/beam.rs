@@ -7,7 +7,8 @@ use rustc_hash::FxHashSet;
 use super::guess::{SumsGuess, START};
 use super::ledger::{Postings, SumsLedger};
 use crate::linearizability::{Shard, NEVER};
-use crate::sweeps::retreats::{luck, Poll, Retreats, Swept};
+use crate::repair::Poll;
+use crate::sweeps::retreats::{luck, Retreats, Swept};
 
 const PENDING: i64 = 1_200;
 const OLD: i64 = 3_000;
