@@ -42,7 +42,7 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
     for some in pile.order(&lasting).map_err(|stuck| Clash::between(contents, stuck))?.chunks(AT_ONCE) {
         let fetched: Vec<Element> = some.iter().map(|&each| contents.elements[each as usize]).collect();
         for (&each, element) in some.iter().zip(&fetched) {
-            let mut row = row(contents, each, &pile.moments);
+            let mut row = row(element, contents.looks(each as usize), &pile.moments);
             nested.place(element, &mut row);
             row.into_iter().for_each(|(moment, _)| nested.mark(moment));
         }
@@ -65,10 +65,9 @@ fn lasts(contents: &Contents, element: u32) -> bool {
 
 /// The operations on an element as they follow each other, with moments at which each can take effect. These ascend:
 /// two that stood the wrong way round would lie in both windows, and the pile would have given both the same one.
-fn row(contents: &Contents, element: u32, moments: &[u32]) -> Vec<(u32, u32)> {
-    let Element { adder, taker, .. } = contents.elements[element as usize];
+fn row(&Element { adder, taker, .. }: &Element, looks: &[u32], moments: &[u32]) -> Vec<(u32, u32)> {
     let at = |&each: &u32| (moments[each as usize], each);
-    let mut row: Vec<(u32, u32)> = contents.looks(element as usize).iter().map(at).collect();
+    let mut row: Vec<(u32, u32)> = looks.iter().map(at).collect();
     row.sort_unstable();
     row.insert(0, at(&adder));
     row.extend(Some(taker).filter(|&taker| taker != NEVER).iter().map(at));
