@@ -216,14 +216,15 @@ def swept_sums(history, model, steps_max):
 
 @pytest.mark.parametrize("name", SUMS)
 def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
-    model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), Tally()
+    model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), set()
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))
         case = prepare(history, model)
         plain = engine_for(case, None).search(case.shards)
-        for is_found, each in zip(swept_sums(history, model, 2_000), plain, strict=True):
-            met[is_found, each.refuted] += 1
-    assert met.keys() == {(True, False), (False, True)}, met
+        found = swept_sums(history, model, 2_000)
+        assert found == [not each.refuted for each in plain], seed
+        met.update(found)
+    assert met == {True, False}
 
 
 @pytest.mark.parametrize(
