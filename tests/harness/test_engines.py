@@ -169,6 +169,16 @@ def test_a_cluster_that_stumbles_over_an_unstarted_worker_at_its_end_costs_no_re
 
 
 @needs_dask
+def test_a_cluster_that_stumbles_over_anything_else_is_not_hushed_up() -> None:
+    class Stumbling:
+        def close(self, **_: Any) -> None:
+            raise AssertionError("the scheduler is in no state")
+
+    with pytest.raises(AssertionError, match="in no state"):
+        importlib.import_module("upheld.harness.campaigns.engines.dask")._close(Stumbling())
+
+
+@needs_dask
 def test_an_answer_that_was_lost_with_its_worker_is_found_again(
     works: ModuleType, monkeypatch: pytest.MonkeyPatch
 ) -> None:
