@@ -188,6 +188,21 @@ def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(or
 
 
 @pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.parametrize("values", [50, 1_000])
+@pytest.mark.parametrize("name", ["cas-register", "kv"])
+def test_values_that_come_again_do_not_lure_a_repair_to_lost_operations_far_away(name, values, tmp_path) -> None:
+    history = generated(tmp_path, model=name, values=values, operations=10_000, processes=16, pending=0.2)
+    assert isinstance(Linearizable(steps_max=500_000).check(history), Upheld)
+
+
+@pytest.mark.parametrize("name", ["cas-register", "kv"])
+def test_the_engines_take_the_same_steps_where_lost_operations_far_away_might_help(name, tmp_path) -> None:
+    for seed in range(LONG):
+        history = generated(tmp_path, model=name, values=50, operations=1_000, processes=16, pending=0.2, seed=seed)
+        assert not any(each.proof for each in repaired(history, MODELS[name]())[2]), seed
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
 def test_an_append_that_nobody_answered_is_mended_where_it_was_seen_however_long_ago(tmp_path) -> None:
     history = generated(tmp_path, model="kv", operations=50_000, processes=64, pending=0.2)
     assert isinstance(Linearizable().check(history), Upheld)

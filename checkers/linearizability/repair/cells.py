@@ -11,7 +11,7 @@ from collections.abc import Hashable, Sequence
 from typing import Final
 
 from .doers import Doers
-from .lineup import NONE, Times
+from .lineup import NONE, Lineup, Times
 from .remedies import Remedies
 
 FINDS, MISSES, LEAVES, APPENDS = range(4)
@@ -21,6 +21,13 @@ ANY, OTHER = -1, -2
 
 CHOOSY: Final = 200
 """What a writer costs more that has to find something itself."""
+
+STALE: Final = 40
+"""And again for each crowd of events since it began, if it is pending."""
+
+OLD: Final = 8
+OLD_MAX: Final = 400
+"""The same for a pending writer that finds nothing, and the most that it comes to."""
 
 
 class PlayedCells:
@@ -106,6 +113,11 @@ class PlayedCells:
         times = 0 if rival == NONE else remedies.lineup.began[rival], min(remedies.lineup.ended[reader], until)
         for key in keys:
             for writer in self._writers.open(key, times, remedies):
-                remedies.toll = CHOOSY if self._facts[writer][0][0] == FINDS else 0
+                remedies.toll = self._toll(writer, remedies.lineup)
                 remedies.between(rival, writer, reader)
         remedies.toll = 0
+
+    def _toll(self, writer: int, lineup: Lineup) -> int:
+        """What nobody answered has mostly happened soon or never; and what a writer had to find long ago is most likely gone."""
+        age = max(lineup.now - lineup.began[writer], 0) // lineup.crowd if lineup.ended[writer] == NONE else 0
+        return CHOOSY + STALE * age if self._facts[writer][0][0] == FINDS else min(OLD * age, OLD_MAX)

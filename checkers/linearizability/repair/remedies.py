@@ -78,13 +78,18 @@ class Remedies:
 
 
 def _cost(lineup: Lineup, first: int, second: int) -> int:
-    """How far it is moved. A pending operation stands where somebody needed it, so to move one from long ago is dear."""
+    """How far it is moved.
+
+    A pending operation stands where somebody needed it, so to move one from long ago is dear. So is one that begins long after now:
+    all that ends before it comes into the order at once.
+    """
     is_new, is_pending = lineup.places[first] == NONE, lineup.ended[first] == NONE
     back = len(lineup.order) - lineup.places[second]
     if lineup.ended[second] == NONE or (is_pending and not is_new):
         far = back * DEAR // lineup.crowd
     else:
         far = min(back, lineup.places[first] - lineup.places[second])
+    far += max(lineup.began[first] - lineup.now, 0) // lineup.crowd * DEAR
     if not is_new:
         return far
     if is_pending:

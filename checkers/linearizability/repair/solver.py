@@ -15,7 +15,7 @@ from .cells import PlayedCells
 from .facts import FormFacts
 from .lineup import NONE, Lineup
 from .precedences import Name, Precedences
-from .remedies import DEAR, Remedies
+from .remedies import DEAR, Pair, Remedies
 from .row import PlayedRow
 
 MEMORY: Final = 1 << 12
@@ -29,6 +29,11 @@ PATIENCE: Final = 16
 
 THRIFT: Final = 100
 """Until so many conflicts at one end, dear remedies are used only where no others will do: somebody may need them later."""
+
+CAUTION: Final = 1_000
+FAR: Final = 8 * DEAR
+"""Until `CAUTION` conflicts the same holds for those that cost so much more than the cheapest: they would upset a long stretch that
+is in order, while a choice near by is the likelier mistake."""
 
 RESTART: Final = 40
 """After so many conflicts all choices are made anew."""
@@ -132,8 +137,7 @@ class _Solver:
         """Apply the first remedy that is left, or learn why none is; answers a proof where no choice is to blame."""
         pairs, leads, reasons = remedies.pairs, self.precedences.leads, list[Name]()
         self.precedences.work += STEP // 8 + len(pairs)
-        cheap = sum(cost < DEAR for cost, _, _ in pairs)
-        tried = cheap if cheap and self.conflicts < THRIFT else len(pairs)
+        tried = self.affordable(pairs)
         left, spared = iter(pairs[:tried]), Remedies(self.lineup, pairs[tried:], remedies.proof)
         found = next(((first, second) for _, first, second in left if not leads(second, first, reasons)), None)
         if found is None:
@@ -152,13 +156,21 @@ class _Solver:
             self.doubted += self.watched.pop(each, ())
         return None
 
+    def affordable(self, pairs: Sequence[Pair]) -> int:
+        """How many of these remedies are tried; the others are kept for when none of them will do."""
+        if not pairs or self.conflicts >= CAUTION:
+            return len(pairs)
+        least = pairs[0][0]
+        bound = DEAR if least < DEAR and self.conflicts < THRIFT else least + FAR
+        return sum(cost < bound for cost, _, _ in pairs)
+
     def learn(self, reasons: Sequence[Name], spared: Remedies) -> set[int] | None:
         lesson = self.precedences.learn(reasons, spared)
         if not lesson.pairs:
             return lesson.proof
         self.conflicts += 1
-        if lesson.kept() or self.conflicts == THRIFT:  # what was concluded without the dear remedies holds no more
-            self.precedences.retract(0)
+        if lesson.kept() or self.conflicts in {THRIFT, CAUTION}:
+            self.precedences.retract(0)  # what was concluded without the dear remedies holds no more
         elif self.conflicts % RESTART == 0:
             self.precedences.retract(1)
         self.doubted.append(lesson)

@@ -18,6 +18,11 @@ const OTHER: i64 = -2;
 
 /// What a writer costs more that has to find something itself.
 const CHOOSY: u64 = 200;
+/// And again for each crowd of events since it began, if it is pending.
+const STALE: u64 = 40;
+/// The same for a pending writer that finds nothing, and the most that it comes to.
+const OLD: u64 = 8;
+const OLD_MAX: u64 = 400;
 
 /// What strings are made of.
 #[derive(Default)]
@@ -122,11 +127,21 @@ impl<'a> Cells<'a> {
         }
         for key in keys {
             for writer in self.writers.open(key, times, lineup, remedies) {
-                remedies.toll = if self.facts[writer as usize][0][0] == FINDS { CHOOSY } else { 0 };
+                remedies.toll = self.toll(writer, lineup);
                 remedies.between(lineup, rival, writer, reader);
             }
         }
         remedies.toll = 0;
+    }
+
+    fn toll(&self, writer: u32, lineup: &Lineup) -> u64 {
+        let since = if lineup.ended(writer) == NONE { lineup.now().saturating_sub(lineup.began(writer)) } else { 0 };
+        let age = u64::from(since) / lineup.crowd;
+        if self.facts[writer as usize][0][0] == FINDS {
+            CHOOSY + STALE * age
+        } else {
+            (OLD * age).min(OLD_MAX)
+        }
     }
 }
 

@@ -87,10 +87,12 @@ fn cost(lineup: &Lineup, first: u32, second: u32) -> u64 {
     } else {
         back.min(u64::from(lineup.place(first) - lineup.place(second)))
     };
-    far + match (is_new, is_pending) {
+    let early = u64::from(lineup.began(first).saturating_sub(lineup.now())) / lineup.crowd * DEAR;
+    let entry = match (is_new, is_pending) {
         (false, _) => 0,
         (true, false) => (u64::from(lineup.ended(first) - lineup.now()) / 8).min(DEAR / 2),
         (true, true) if first >= lineup.count => CANCELLING,
         (true, true) => DEAR,
-    }
+    };
+    far + early + entry
 }

@@ -15,6 +15,9 @@ pub const STEP: u64 = 1 << 8;
 pub const PATIENCE: u64 = 16;
 /// Until so many conflicts at one end, dear remedies are used only where no others will do.
 const THRIFT: u64 = 100;
+/// Until so many, the same holds for those that cost `FAR` more than the cheapest.
+const CAUTION: u64 = 1_000;
+const FAR: u64 = 8 * DEAR;
 /// After so many conflicts all choices are made anew.
 const RESTART: u64 = 40;
 /// What a remedy costs more for each time that it was chosen.
@@ -115,8 +118,7 @@ impl<O: Object> Solver<O> {
     /// Applies the first remedy that is left, or learns why none is; fails with a proof where no choice is to blame.
     fn mend(&mut self, mut remedies: Remedies) -> Result<(), Vec<u32>> {
         self.precedences.work += STEP / 8 + remedies.pairs.len() as u64;
-        let cheap = remedies.pairs.partition_point(|pair| pair.0 < DEAR);
-        let tried = if cheap > 0 && self.conflicts < THRIFT { cheap } else { remedies.pairs.len() };
+        let tried = self.affordable(&remedies.pairs);
         let mut reasons = vec![];
         let mut is_free = |pair: &Pair| !self.precedences.leads(pair.2, pair.1, &self.lineup, &mut reasons);
         let mut left = remedies.pairs.drain(..tried);
@@ -146,6 +148,13 @@ impl<O: Object> Solver<O> {
         Ok(())
     }
 
+    /// How many of these remedies are tried; the others are kept for when none of them will do.
+    fn affordable(&self, pairs: &[Pair]) -> usize {
+        let Some(&(least, ..)) = pairs.first().filter(|_| self.conflicts < CAUTION) else { return pairs.len() };
+        let bound = if least < DEAR && self.conflicts < THRIFT { DEAR } else { least + FAR };
+        pairs.partition_point(|pair| pair.0 < bound)
+    }
+
     fn learn(&mut self, reasons: Vec<Name>, spared: Remedies) -> Result<(), Vec<u32>> {
         let lesson = self.precedences.learn(reasons, spared);
         if lesson.pairs.is_empty() {
@@ -153,7 +162,7 @@ impl<O: Object> Solver<O> {
         }
         self.conflicts += 1;
         let is_kept = lesson.pairs.iter().any(|pair| self.lineup.place(pair.1) < self.lineup.place(pair.2));
-        if is_kept || self.conflicts == THRIFT {
+        if is_kept || [THRIFT, CAUTION].contains(&self.conflicts) {
             self.precedences.retract(0);
         } else if self.conflicts % RESTART == 0 {
             self.precedences.retract(1);
