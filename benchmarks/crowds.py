@@ -1,4 +1,4 @@
-"""How many right histories are upheld of the objects that nobody can always decide quickly: sums and caches.
+"""How many right histories are upheld of the objects that nobody can always decide quickly: sums, caches, and values that come again.
 
     python benchmarks/crowds.py [OBJECT ...] [--operations 10000] [--seeds 5] [--clients 8 16 32 64] [--pending 0 0.05]
 
@@ -27,9 +27,13 @@ OBJECTS: Final[dict[str, dict[str, Any]]] = {
     "bank": {"model": "bank"},
     "cache-4": {"model": "lru-cache", "size": 4, "keys": 8},
     "cache-32": {"model": "lru-cache", "size": 32, "keys": 64},
+    "cas-5": {"model": "cas-register", "values": 5},
+    "cas-50": {"model": "cas-register", "values": 50},
+    "kv-50": {"model": "kv", "values": 50},
+    "kv-1000": {"model": "kv", "values": 1_000},
 }
 FIRST_SEED: Final = 100
-"""The weights of the sweeps were tuned on lower ones."""
+"""The weights of the sweeps and the repair were tuned on lower ones."""
 
 
 def seconds(order: Order) -> float | None:
