@@ -24,6 +24,7 @@ import upheld
 from upheld import testing
 
 DOCUMENTED: Final = (
+    "upheld.checkers.exploration",
     "upheld.checkers.frontier",
     "upheld.checkers.invariants",
     "upheld.harness.plan",
@@ -31,6 +32,7 @@ DOCUMENTED: Final = (
     "upheld.harness.workloads",
     "upheld.histories.recorder",
     "upheld.impl.node",
+    "upheld.specs.protocols",
 )
 """The deeper modules that the documents and the examples import from."""
 
