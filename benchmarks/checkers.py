@@ -50,11 +50,11 @@ NOTHING = "-"
 
 def rounds_of_sessions(operations: int, *, seed: int) -> History:
     """Half reads, half writes of values that are never written twice; atomic, and so all that is weaker."""
-    dice = np.random.default_rng(seed)
+    rng = np.random.default_rng(seed)
     rounds = operations // SESSIONS
     shape = rounds, SESSIONS
-    is_write = dice.random(shape) < 0.5
-    key = dice.integers(0, KEYS, shape, dtype=np.int32)
+    is_write = rng.random(shape) < 0.5
+    key = rng.integers(0, KEYS, shape, dtype=np.int32)
     null = KEYS
     written = null + np.cumsum(is_write).reshape(shape)
     value = np.where(is_write, written, null)
@@ -93,7 +93,7 @@ def rounds_of_sessions(operations: int, *, seed: int) -> History:
 
 def collections_of_sessions(operations: int, *, seed: int) -> History:
     """Half adds, half reads of collections that get about 20 elements each; then quiet, and all five nodes are read."""
-    dice, builder = random.Random(seed), HistoryBuilder()
+    rng, builder = random.Random(seed), HistoryBuilder()
     collections = operations // (2 * ELEMENTS)
     elements: list[list[int]] = [[] for _ in range(collections)]
 
@@ -104,8 +104,8 @@ def collections_of_sessions(operations: int, *, seed: int) -> History:
         builder.add(session, Kind.OK, action, key=key, value=answer, node=node)
 
     for number in range(operations - collections * NODES):
-        session, key = number % SESSIONS, dice.randrange(collections)
-        if dice.random() < 0.5:
+        session, key = number % SESSIONS, rng.randrange(collections)
+        if rng.random() < 0.5:
             elements[key].append(number)
             ask(session, "add", key, number)
         else:
@@ -120,13 +120,13 @@ def collections_of_sessions(operations: int, *, seed: int) -> History:
 
 def transactions_of_sessions(operations: int, *, seed: int) -> History:
     """Transactions of 8 reads and writes each, one after the other: serializable, and so all that is weaker."""
-    dice, builder = random.Random(seed), HistoryBuilder()
+    rng, builder = random.Random(seed), HistoryBuilder()
     held: dict[int, int] = {}
     for number in range(0, operations, TRANSACTION):
         steps: list[tuple[str, int, int | None]] = []
         for at in range(TRANSACTION):
-            key = dice.randrange(KEYS)
-            if dice.random() < 0.5:
+            key = rng.randrange(KEYS)
+            if rng.random() < 0.5:
                 held[key] = number + at
                 steps.append(("w", key, number + at))
             else:

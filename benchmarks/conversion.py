@@ -19,7 +19,7 @@ from typing import Final, TypeAlias
 
 from recordings import BY_TIME, RECORDINGS
 
-from upheld.histories.formats import WRITERS
+from upheld.histories.formats.registry import WRITERS
 
 Used: TypeAlias = tuple[float, float]
 """Processor time in seconds, and peak memory in MB."""

@@ -34,8 +34,8 @@ def strings(_: int) -> Subject:
     """Parts are appended to a string, which is read as often, and begun anew by every twentieth operation."""
     held = [""]
 
-    def ask(dice: random.Random, number: int) -> tuple[str, Any]:
-        action = "put" if dice.random() < 0.05 else dice.choice(("append", "get"))
+    def ask(rng: random.Random, number: int) -> tuple[str, Any]:
+        action = "put" if rng.random() < 0.05 else rng.choice(("append", "get"))
         return action, MISSING if action == "get" else f"{number};"
 
     def answer(action: str, part: Any) -> Any:
@@ -72,7 +72,7 @@ def tickets(_: int) -> Subject:
         return given[0] - (action == "take")
 
     model = SpokenCounter({"take": Word(1, "before"), "look": Word(0, "before")})
-    return Subject(model, lambda dice, _: (dice.choice(("take", "look")), MISSING), answer)
+    return Subject(model, lambda rng, _: (rng.choice(("take", "look")), MISSING), answer)
 
 
 def counter(_: int) -> Subject:
@@ -83,17 +83,17 @@ def counter(_: int) -> Subject:
         count[0] += action == "add"
         return count[0] if action == "read" else None
 
-    return Subject(objects.Counter(), lambda dice, _: (dice.choice(("add", "read")), MISSING), answer)
+    return Subject(objects.Counter(), lambda rng, _: (rng.choice(("add", "read")), MISSING), answer)
 
 
 def growing_set(operations: int) -> Subject:
     """Elements are added, some of them again, and ten times somebody reads them all."""
     held: dict[int, None] = {}
 
-    def ask(dice: random.Random, number: int) -> tuple[str, Any]:
+    def ask(rng: random.Random, number: int) -> tuple[str, Any]:
         if number % (operations // 10) == operations // 20:
             return "read", MISSING
-        return "add", number if dice.random() < 0.9 else int(dice.random() * number)
+        return "add", number if rng.random() < 0.9 else int(rng.random() * number)
 
     def answer(action: str, element: Any) -> Any:
         if action == "read":
@@ -115,17 +115,17 @@ SUBJECTS: Final[dict[str, Callable[[int], Subject]]] = {
 
 def honest(subject: Subject, operations: int, clients: int, pending: int) -> History:
     """What clients of an honest object see; so many operations never complete."""
-    dice, builder = random.Random(operations + clients), HistoryBuilder()
+    rng, builder = random.Random(operations + clients), HistoryBuilder()
     crashes = {round((number + 1) * operations / (pending + 1)) for number in range(pending)}
     names = list(range(clients))
     doing: list[list[Any]] = [[] for _ in range(clients)]  # number, action, argument, and then the answer
     begun, open_ones = 0, 0
     while begun < operations or open_ones:
-        client = int(dice.random() * clients)
+        client = int(rng.random() * clients)
         mine = doing[client]
         if not mine:
             if begun < operations:
-                mine[:] = begun, *subject.ask(dice, begun)
+                mine[:] = begun, *subject.ask(rng, begun)
                 builder.add(names[client], Kind.INVOKE, mine[1], value=mine[2])
                 begun, open_ones = begun + 1, open_ones + 1
         elif len(mine) == 3:

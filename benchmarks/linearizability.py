@@ -35,15 +35,15 @@ REPEATS = 3
 
 def honest_history(operations: int, *, pending: int, seed: int) -> History:
     """An atomic register used by clients at once; `pending` operations, spread out, never complete."""
-    dice, builder, state = random.Random(seed), HistoryBuilder(), None
+    rng, builder, state = random.Random(seed), HistoryBuilder(), None
     names, doing = list(range(CLIENTS)), dict[int, list[Any]]()
     crashes = {round((number + 1) * operations / (pending + 1)) for number in range(pending)}
     begun = 0
     while begun < operations or doing:
-        client = dice.randrange(CLIENTS)
+        client = rng.randrange(CLIENTS)
         if client not in doing:
             if begun < operations:
-                action, argument = asked(dice)
+                action, argument = asked(rng)
                 builder.add(names[client], Kind.INVOKE, action, value=argument)
                 doing[client] = [action, argument, MISSING, begun in crashes]
                 begun += 1
@@ -61,12 +61,12 @@ def honest_history(operations: int, *, pending: int, seed: int) -> History:
     return builder.build()
 
 
-def asked(dice: random.Random) -> tuple[str, Value | Missing]:
+def asked(rng: random.Random) -> tuple[str, Value | Missing]:
     """An action and its argument."""
-    action = dice.choice(("read", "write", "cas"))
+    action = rng.choice(("read", "write", "cas"))
     if action == "read":
         return action, MISSING
-    return action, dice.randrange(VALUES) if action == "write" else (dice.randrange(VALUES), dice.randrange(VALUES))
+    return action, rng.randrange(VALUES) if action == "write" else (rng.randrange(VALUES), rng.randrange(VALUES))
 
 
 def answered(state: Any, action: str, argument: Any) -> tuple[Any, Any]:

@@ -2,8 +2,8 @@
 
     python benchmarks/mutants.py [FILE ...] [--histories 100000] [--jobs N] [--verbose]
 
-Breaks `native/src/direct/` in one place at a time: a comparison is flipped, a tightening (`min`, `max`) is dropped, a sentinel is
-forgotten, or a named mistake is made. The laws of `native/laws` tell the fate of each mutant:
+Breaks `native/src/monitors/` in one place at a time: a comparison is flipped, a tightening (`min`, `max`) is dropped, a sentinel is
+forgotten, or a named mistake is made. The laws of `native/difftest` tell the fate of each mutant:
 
     wrong       brute force or a replay contradicts it
     crashes     it panics, or runs out of memory
@@ -35,7 +35,7 @@ from typing import Final, NamedTuple
 from mutations import KINDS, Mutant, Source
 
 NATIVE: Final = Path(__file__).parents[1] / "native"
-DIRECT: Final = NATIVE / "src/direct"
+DIRECT: Final = NATIVE / "src/monitors"
 EQUIVALENT: Final = Path(__file__).with_name("equivalent_mutants.toml")
 FATES: Final = ("wrong", "crashes", "hangs", "undecided", "evidence", "equivalent", "survives")
 
@@ -48,16 +48,18 @@ class Fate(NamedTuple):
 
 
 class Laws:
-    """The program of `native/laws`, built in a folder with all mutants of these files in it."""
+    """The program of `native/difftest`, built in a folder with all mutants of these files in it."""
 
     def __init__(self, folder: Path, files: Sequence[str]) -> None:
-        self.folder, self.program, self.mutants = folder, folder / "target/release/upheld-laws", list[Mutant]()
+        self.folder, self.program, self.mutants = folder, folder / "target/release/upheld-difftest", list[Mutant]()
         shutil.copytree(NATIVE, folder, ignore=shutil.ignore_patterns("target", "*.so"), dirs_exist_ok=True)
         for file in files:
-            (folder / "src/direct" / file).write_text(Source(file, (DIRECT / file).read_text(), self.mutants).switched)
+            (folder / "src/monitors" / file).write_text(
+                Source(file, (DIRECT / file).read_text(), self.mutants).switched
+            )
         command = ["cargo", "build", "--quiet", "--release", "--features=mutants", f"--target-dir={folder}/target"]
         environment = {**os.environ, "RUSTFLAGS": "-Awarnings -Cpanic=abort", "CARGO_PROFILE_RELEASE_OPT_LEVEL": "2"}
-        if subprocess.run(command, cwd=folder / "laws", env=environment, check=False).returncode:
+        if subprocess.run(command, cwd=folder / "difftest", env=environment, check=False).returncode:
             raise SystemExit("The mutants cannot be built.")
 
     def survey(self, histories: int) -> None:
@@ -122,7 +124,7 @@ def main() -> int:
     options = parser.parse_args()
     files = sorted(path.relative_to(DIRECT).as_posix() for path in DIRECT.rglob("*.rs"))
     if unknown := set(options.files) - set(files):
-        parser.error(f"native/src/direct has no {min(unknown)}")
+        parser.error(f"native/src/monitors has no {min(unknown)}")
     if min(options.histories, options.jobs) < 1:
         parser.error("--histories and --jobs must be at least 1")
     listed = {(file, name) for file, name in equivalent() if not options.files or file in options.files}

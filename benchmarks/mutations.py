@@ -1,4 +1,4 @@
-"""The places at which `native/src/direct/` can be made a little wrong, and its source with a switch at each of them.
+"""The places at which `native/src/monitors/` can be made a little wrong, and its source with a switch at each of them.
 
 Expressions are found by the blanks that rustfmt sets around operators. One that is cut wrongly does not compile.
 """

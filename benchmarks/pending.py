@@ -44,8 +44,8 @@ def register(values: int) -> Subject:
     """Clients read, write and compare so many different values; near the end somebody reads -1."""
     held, answered = [0], [0]
 
-    def ask(dice: random.Random, _: int) -> tuple[str, Any]:
-        action, old, new = dice.choice(("read", "write", "cas")), dice.randrange(values), dice.randrange(values)
+    def ask(rng: random.Random, _: int) -> tuple[str, Any]:
+        action, old, new = rng.choice(("read", "write", "cas")), rng.randrange(values), rng.randrange(values)
         return action, {"read": MISSING, "write": new, "cas": (old, new)}[action]
 
     def answer(action: str, argument: Any) -> Any:

@@ -25,12 +25,12 @@ from ..specs.model import Model
 from .assessment import Assessment, Question
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import proven_by_itself
+from .inference import Recognised, recognise
 from .linearizability import Linearizable
 from .linearizability.bounds import BY_BOUNDS
 from .linearizability.check import glance
 from .linearizability.conditions import under
 from .outside import excused, possible_starts, starting
-from .recognition import Recognised, recognise
 from .time_limit import TimeUp, time_limit
 from .verdict import Checker, Refuted, Undecided, Upheld, Verdict, undecided_on, word
 

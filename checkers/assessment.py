@@ -10,9 +10,9 @@ from ..specs.consistency.lattice import family
 from ..specs.model import Model
 from ..specs.objects.registry import model_named
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
+from .inference import Recognised
 from .linearizability.conditions import CONDITIONS
 from .reads_from.traced import Outside
-from .recognition import Recognised
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
 
 

@@ -21,7 +21,7 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.store import Store, write_atomically
 from ..harness.plan import Plan, read_plan, write_plan
 from ..harness.simulator.run import Run, run_plan
-from ..histories.codecs import jsonl
+from ..histories.formats import jsonl
 from ..histories.history import History
 from .groups import run_groups
 from .registry import Registry

@@ -20,7 +20,7 @@ import click
 from ..histories.errors import UpheldError
 from ..histories.standard_output import standard_output
 from .epilogs import epilog
-from .face import Commands, command, complain, write
+from .output import Commands, command, complain, write
 from .signals import stopped_by_signals
 from .status import Status
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
 
-from .face import Face, complain, one_of
 from .options import STORE, StoreOption, seconds, size
+from .output import Output, complain, one_of
 from .parameters import Option
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ class CampaignOptions:
     ] = False
     store: StoreOption = STORE
 
-    def told(self, face: Face, line: ProgressLine, **more: Any) -> Options:
+    def told(self, output: Output, line: ProgressLine, **more: Any) -> Options:
         """All that a runner is told; `more` is what one command alone can say.
 
         Raises:
@@ -68,7 +68,7 @@ class CampaignOptions:
                 scheduler=self.scheduler,
                 memory_max=size(self.memory, "--memory"),
             ),
-            seed=face.seed or 0,
+            seed=output.seed or 0,
             fences=cast("Fences", one_of("--fences", self.fences, get_args(Fences))),
             store=Store(self.store),
             budget_s=seconds(self.budget, "--budget"),

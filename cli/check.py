@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import UpheldError, UsageError
-from .face import Face
 from .models import blamed, known_model
 from .options import (
     ConsistencyOption,
@@ -17,6 +16,7 @@ from .options import (
     seconds,
     size,
 )
+from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading, files
 from .starting import start_quickly
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 def check(
-    face: Face,
+    output: Output,
     histories: Annotated[list[str], Argument(metavar="HISTORY", help="Files, directories, or - for standard input.")],
     *,
     model: ModelOption = None,
@@ -65,11 +65,11 @@ def check(
         outside="anything" if excerpt else reading.outside,
         frontier=consistency is not None or model is None,
     )
-    session = _Session(face, reading, question, ["--model", model] if model and ":" in model else [])
+    session = _Session(output, reading, question, ["--model", model] if model and ":" in model else [])
     if follow:
         session.follow(histories)
         return session.end()
-    with face.progress("checking") as line:
+    with output.progress("checking") as line:
         for path in session.paths(histories):
             line.told = f"checking {path} ({session.done + 1})"
             session.judge(path)
@@ -80,7 +80,7 @@ def check(
 class _Session:
     """Many histories, judged one after the other; what one of them lacks is no reason to leave the others."""
 
-    face: Face
+    output: Output
     reading: Reading
     question: Question
     own_model: Sequence[str]
@@ -124,7 +124,7 @@ class _Session:
             return
         self.interrupted = answer.interrupted
         self.judged.append({"path": path, **told})
-        self.face.show(lambda: _brief(path, told) if self.many else _story(path, told))
+        self.output.show(lambda: _brief(path, told) if self.many else _story(path, told))
 
     def follow(self, paths: Sequence[str]) -> None:
         """Judge one history while it is written."""
@@ -133,11 +133,11 @@ class _Session:
 
         if len(paths) != 1:
             raise UsageError("--follow reads one file; start a command for each")
-        with self.face.progress(f"following {paths[0]}") as line, blamed(self.question.model):
+        with self.output.progress(f"following {paths[0]}") as line, blamed(self.question.model):
             verdict, self.interrupted = followed(paths[0], self.reading.options(), self.question, line)
         told = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
         self.judged.append({"path": paths[0], **told})
-        self.face.show(lambda: _story(paths[0], told))
+        self.output.show(lambda: _story(paths[0], told))
 
     def _jepsen(self, path: str) -> dict[str, Any] | None:
         """What Jepsen's own checker said, where its results lie beside the history."""
@@ -146,7 +146,7 @@ class _Session:
         try:
             result = jepsen_result(path)
         except UpheldError as error:
-            self.face.complain(str(error))
+            self.output.complain(str(error))
             return None
         return {"path": result.path, "entry": result.entry, "valid": result.valid} if result else None
 
@@ -154,7 +154,7 @@ class _Session:
         """This one is no history, or the question makes no sense for it."""
         message = str(error) if path in str(error) else f"{path}: {error}"
         self.errors.append({"path": path, "error": message})
-        self.face.complain(message)
+        self.output.complain(message)
 
     def end(self) -> Status:
         """Say what came of all of them."""
@@ -164,13 +164,13 @@ class _Session:
 
         words = [worst(verdict["verdict"] for verdict in judged["verdicts"]) for judged in self.judged]
         if words or self.done != 1:
-            self.face.show(lambda: conclusion(words, len(self.errors), interrupted=self.interrupted))
+            self.output.show(lambda: conclusion(words, len(self.errors), interrupted=self.interrupted))
         if self.many and {"refuted", "undecided"} & set(words):
-            self.face.show(lambda: StyledLine(("`upheld check` with one of them tells more", "")))
+            self.output.show(lambda: StyledLine(("`upheld check` with one of them tells more", "")))
         elif words == ["refuted"] and self.judged[0]["path"] != "-":
             drawn = shlex.join(["upheld", "show", self.judged[0]["path"], *self.own_model])
-            self.face.show(lambda: whole(f"see more: `{drawn}` draws it", "dim"))
-        self.face.tell({"verdict": worst(words), "histories": self.judged, "errors": self.errors})
+            self.output.show(lambda: whole(f"see more: `{drawn}` draws it", "dim"))
+        self.output.emit_json({"verdict": worst(words), "histories": self.judged, "errors": self.errors})
         statuses = [status_of(word) for word in words]
         statuses += [Status.MISUSE] if self.errors else []
         statuses += [Status.INTERRUPTED] if self.interrupted else []

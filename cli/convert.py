@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Annotated, Final
 
 from ..histories.errors import UsageError
-from .face import Face
+from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading
 from .status import Status
@@ -23,7 +23,7 @@ BY_SUFFIX: Final = {
 
 
 def convert(
-    face: Face,
+    output: Output,
     source: Annotated[str, Argument(metavar="HISTORY", help="A file, or - for standard input.")],
     target: Annotated[str, Argument(metavar="FILE", help="What to write; - for standard output.")],
     *,
@@ -39,11 +39,13 @@ def convert(
     """
     from ..histories.files import convert_history
 
-    if face.json and target == "-":
+    if output.json and target == "-":
         raise UsageError("--json and - both want standard output; name a file to write")
     written = to or format_of(target)
     done = convert_history(source, target, format=written, options=reading.options())
-    face.tell({"path": source, "output": target, "format": written, "events": done.events, "notes": list(done.remarks)})
+    output.emit_json(
+        {"path": source, "output": target, "format": written, "events": done.events, "notes": list(done.remarks)}
+    )
     return Status.UPHELD
 
 

@@ -6,7 +6,7 @@ import ast
 from pathlib import Path
 from typing import Annotated, Final
 
-from .face import Face
+from .output import Output
 from .parameters import Argument
 from .status import Status
 
@@ -14,7 +14,7 @@ SOURCE: Final = Path(__file__).parents[1] / "examples"
 
 
 def examples(
-    face: Face, folder: Annotated[Path, Argument(metavar="[DIR]", help="Where to.")] = Path("examples")
+    output: Output, folder: Annotated[Path, Argument(metavar="[DIR]", help="Where to.")] = Path("examples")
 ) -> Status:
     """Write the examples of the documents into a folder.
 
@@ -30,8 +30,8 @@ def examples(
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_bytes(content)
-    face.show(lambda: Rows(("file", "what"), [(str(folder / name), _about(text)) for name, text in files.items()]))
-    face.tell({"folder": str(folder.absolute()), "files": [name.as_posix() for name in files]})
+    output.show(lambda: Rows(("file", "what"), [(str(folder / name), _about(text)) for name, text in files.items()]))
+    output.emit_json({"folder": str(folder.absolute()), "files": [name.as_posix() for name in files]})
     return Status.UPHELD
 
 

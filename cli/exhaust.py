@@ -6,9 +6,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
-from .face import Face
 from .listing import registry_of
 from .options import STORE, StoreOption, named, seconds
+from .output import Output
 from .parameters import Argument, Option
 from .specifications import bounds_of
 from .status import Status, status_of
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def exhaust(
-    face: Face,
+    output: Output,
     system: Annotated[
         str | None, Argument(autocompletion=named("systems"), help="A system, or the file that has it.")
     ] = None,
@@ -60,44 +60,44 @@ def exhaust(
 
     options = SearchOptions(reduces=reduce, states_max=states, seconds_max=seconds(timeout, "--timeout"))
     if renew:
-        if any((system, scope, bounds, mutant, claim, face.seed, variant != "reference")):
+        if any((system, scope, bounds, mutant, claim, output.seed, variant != "reference")):
             raise UsageError("--renew searches all of upheld's own scopes as they are; leave it out to choose one")
-        return _renew(face, options, Store(store))
+        return _renew(output, options, Store(store))
     if system is None:
         raise UsageError("name a system, or the file that has it; `upheld list systems` says what there is")
     mutants = tuple(mutant.split("+")) if mutant else ()
     plan = ScheduledPlan(
-        system=system, variant=variant, mutants=mutants, claims=tuple(claim or ()), seed=face.seed or 0, schedule=()
+        system=system, variant=variant, mutants=mutants, claims=tuple(claim or ()), seed=output.seed or 0, schedule=()
     )
     found, kept = _search(
-        face, scoped(plan, registry_of([system]), scope, bounds_of(bounds or [])), options, Store(store)
+        output, scoped(plan, registry_of([system]), scope, bounds_of(bounds or [])), options, Store(store)
     )
     if kept.verdicts and not mutants:
         try:
             keep(kept, Store(store))
         except OSError as error:
-            face.complain(f"the result is not kept in {store}: {error.strerror}; name another --store")
-    return _told(face, [found])
+            output.complain(f"the result is not kept in {store}: {error.strerror}; name another --store")
+    return _told(output, [found])
 
 
-def _search(face: Face, asked: Scoped, options: SearchOptions, store: Store) -> tuple[Exhausted, KeptSearch]:
+def _search(output: Output, asked: Scoped, options: SearchOptions, store: Store) -> tuple[Exhausted, KeptSearch]:
     """Search one scope, and show what came of it."""
     from ..claims.exhaustive import exhaust as searching
     from ..claims.exhaustive.kept import sources_of
     from ..reports.schedules import exhaust_answer
 
     before = sources_of(asked.origin)
-    with face.progress(f"searching {asked.system.name}") as line:
+    with output.progress(f"searching {asked.system.name}") as line:
 
         def progress(states: int, steps: int) -> None:
             line.told = f"searching {asked.system.name}: {states:,} states, schedules of {steps} steps"
 
         found = searching.exhaust(asked, replace(options, progress=progress), store)
-    face.show(lambda: exhaust_answer(found))
+    output.show(lambda: exhaust_answer(found))
     return found, found.to_keep(before.and_since(asked.origin))
 
 
-def _renew(face: Face, options: SearchOptions, store: Store) -> Status:
+def _renew(output: Output, options: SearchOptions, store: Store) -> Status:
     """Search all our scopes; the file in the package is written only when all are upheld."""
     from ..claims.exhaustive.kept import SHIPPED, write_kept
     from ..claims.exhaustive.scoping import scoped
@@ -109,21 +109,21 @@ def _renew(face: Face, options: SearchOptions, store: Store) -> Status:
     for system, scopes in SCOPES.items():
         for scope in scopes:
             found, result = _search(
-                face, scoped(ScheduledPlan(system=system, schedule=()), registry, scope.name), options, store
+                output, scoped(ScheduledPlan(system=system, schedule=()), registry, scope.name), options, store
             )
             searches.append(found)
             kept.append(result)
             if found.verdict != "upheld":
-                return _told(face, searches)
+                return _told(output, searches)
     write_kept(SHIPPED, kept)
-    face.show(lambda: whole(f"kept in {SHIPPED}"))
-    return _told(face, searches)
+    output.show(lambda: whole(f"kept in {SHIPPED}"))
+    return _told(output, searches)
 
 
-def _told(face: Face, searches: list[Exhausted]) -> Status:
+def _told(output: Output, searches: list[Exhausted]) -> Status:
     """Print the JSON, and answer the status; all searches but the last are upheld."""
     from ..harness.exhaustive.search import INTERRUPTED
 
     last = searches[-1]
-    face.tell({"verdict": last.verdict, "searches": searches})
+    output.emit_json({"verdict": last.verdict, "searches": searches})
     return Status.INTERRUPTED if last.cut_short == INTERRUPTED else status_of(last.verdict)

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Annotated, Any, Final
 
 from ..histories.errors import no_such
-from .face import Face
 from .listing import LISTS, cell
 from .options import named
+from .output import Output
 from .parameters import Argument
 from .status import Status
 
@@ -16,7 +16,7 @@ ELSEWHERE: Final = ("claims", "mutants", "systems", "models", "faults", "profile
 
 
 def explain(
-    face: Face,
+    output: Output,
     name: Annotated[
         str,
         Argument(
@@ -35,8 +35,8 @@ def explain(
 
     if name in ANOMALIES or name in MODELS:
         told = _anomaly(name) if name in ANOMALIES else _model(name)
-        face.show(lambda: facts_table({heading: _lines(value) for heading, value in told.items() if value}))
-        face.tell(told)
+        output.show(lambda: facts_table({heading: _lines(value) for heading, value in told.items() if value}))
+        output.emit_json(told)
         return Status.UPHELD
     listed = _listed(name)
     if not listed:
@@ -47,8 +47,8 @@ def explain(
         for rows in listed.values()
         for row in rows
     ]
-    face.show(lambda: Group(*[part for each in facts for part in (Text(), each)][1:]))
-    face.tell(listed)
+    output.show(lambda: Group(*[part for each in facts for part in (Text(), each)][1:]))
+    output.emit_json(listed)
     return Status.UPHELD
 
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 from typing import Annotated
 
 from ..histories.errors import UsageError
-from .face import Face
 from .options import named
+from .output import Output
 from .parameters import Argument, Option
 from .status import Status
 
 
 def generate(
-    face: Face,
+    output: Output,
     target: Annotated[
         str, Argument(metavar="FILE", help="What to write, compressed for .gz and .zst; - for standard output.")
     ] = "-",
@@ -52,7 +52,7 @@ def generate(
     from ..specs.generation import Order
     from ..specs.generation import generate as pieces
 
-    if face.json and target == "-":
+    if output.json and target == "-":
         raise UsageError("--json and - both want standard output; name a file to write")
     order = Order(
         model=model,
@@ -64,9 +64,11 @@ def generate(
         pending=pending,
         failing=failing,
         anomaly=anomaly,
-        seed=face.seed or 0,
+        seed=output.seed or 0,
     )
-    with face.progress(f"generating {operations:,} operations"):
+    with output.progress(f"generating {operations:,} operations"):
         write_pieces(pieces(order), target)
-    face.tell({"output": target, "model": model, "operations": operations, "anomaly": anomaly, "seed": order.seed})
+    output.emit_json(
+        {"output": target, "model": model, "operations": operations, "anomaly": anomaly, "seed": order.seed}
+    )
     return Status.UPHELD

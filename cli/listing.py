@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, Final, TypeAlias
 
-from .face import Face, complain, one_of
+from .output import Output, complain, one_of
 from .parameters import Argument, Option
 from .status import Status
 
@@ -22,7 +22,7 @@ def lists(incomplete: str) -> list[str]:
 
 
 def list_known(
-    face: Face,
+    output: Output,
     what: Annotated[
         str,
         Argument(
@@ -57,8 +57,8 @@ def list_known(
     headings = list(rows[0]) if rows else [what]
     table = Table(headings, [[cell(row[name]) for name in headings] for row in rows])
     command = ["upheld", "list", what, *(["--matrix"] if matrix else []), *asked]
-    face.show(lambda: table if details else Listed(table, entries, " ".join(command)))
-    face.tell({what: rows})
+    output.show(lambda: table if details else Listed(table, entries, " ".join(command)))
+    output.emit_json({what: rows})
     return Status.UPHELD
 
 
@@ -195,7 +195,7 @@ def _profiles(_modules: list[str]) -> Rows:
 
 
 def _formats(_modules: list[str]) -> Rows:
-    from ..histories.formats import CODECS, WRITERS
+    from ..histories.formats.registry import CODECS, WRITERS
 
     written = {codec.NAME for codec in WRITERS}
     return [{"format": codec.NAME, "written": codec.NAME in written, "what": _first_line(codec)} for codec in CODECS]

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from ..histories.errors import UsageError
-from .face import Face
 from .options import STORE, StoreOption
+from .output import Output
 from .parameters import Option
 from .status import Status, status_of
 
@@ -46,7 +46,7 @@ class ClusterOptions:
 
 
 def live(
-    face: Face,
+    output: Output,
     servers: ClusterOptions,
     *,
     model: Annotated[str, Option("--model", metavar="M", help="What they should be; or file.py:Model.")] = "kv",
@@ -93,15 +93,15 @@ def live(
         "timeout": timeout,
         "settle": settle,
         "recovery": recovery,
-        "seed": face.seed or 0,
+        "seed": output.seed or 0,
     }
     done = _run(
-        face, servers, fault_names(faults), store, lambda it, **client: it.exercise(model=model, **client, **asked)
+        output, servers, fault_names(faults), store, lambda it, **client: it.exercise(model=model, **client, **asked)
     )
-    return _tell(face, servers, *done)
+    return _tell(output, servers, *done)
 
 
-def replay_live(face: Face, path: Path, store: Path) -> Status:
+def replay_live(output: Output, path: Path, store: Path) -> Status:
     """Start the servers of an earlier run anew, and do its plan again."""
     import msgspec
 
@@ -115,12 +115,12 @@ def replay_live(face: Face, path: Path, store: Path) -> Status:
         raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
     with chdir(file.resolve().parent / here):
         kinds = [fault.fault for fault in plan.faults]
-        done = _run(face, servers, kinds, store, lambda it, **client: it.replay(plan=plan, **client))
-    return _tell(face, servers, *done)
+        done = _run(output, servers, kinds, store, lambda it, **client: it.replay(plan=plan, **client))
+    return _tell(output, servers, *done)
 
 
 def _run(
-    face: Face, options: ClusterOptions, faults: Collection[str], store: Path, work: Callable[..., Verdict]
+    output: Output, options: ClusterOptions, faults: Collection[str], store: Path, work: Callable[..., Verdict]
 ) -> tuple[Verdict, Path]:
     """The verdict of that work on a new cluster, and the folder of the run."""
     from ..harness.campaigns.store import Store
@@ -148,12 +148,12 @@ def _run(
         grace=options.grace,
     )
     try:
-        with face.progress(f"running the servers of {as_typed(folder)}"), servers as running:
+        with output.progress(f"running the servers of {as_typed(folder)}"), servers as running:
             told = {**asdict(options), "here": os.path.relpath(Path.cwd(), folder.resolve())}
             (folder / LIVE).write_text(json.dumps(told, indent=1) + "\n", encoding="utf-8")
             verdict = work(running, ask=ask, definite=(*REFUSED, *definite.values()))
     except KeyboardInterrupt:
-        face.complain(f"interrupted; what was recorded is in {as_typed(folder)}")
+        output.complain(f"interrupted; what was recorded is in {as_typed(folder)}")
         raise
     return verdict, Store(store).write(SYSTEM, folder.name, {})
 
@@ -168,14 +168,14 @@ def _next_folder(parent: Path) -> Path:
             return folder
 
 
-def _tell(face: Face, options: ClusterOptions, verdict: Verdict, folder: Path) -> Status:
+def _tell(output: Output, options: ClusterOptions, verdict: Verdict, folder: Path) -> Status:
     from ..checkers.verdict import describe, word
     from ..reports.answers import short_replay
 
     told, replay = describe(verdict), short_replay(folder)
-    face.show(lambda: _drawn(options.nodes, told, replay))
+    output.show(lambda: _drawn(options.nodes, told, replay))
     paths = {"folder": folder, "history": folder / "history.jsonl", "plan": folder / "plan.json"}
-    face.tell({**told, **paths, "replay": replay})
+    output.emit_json({**told, **paths, "replay": replay})
     return status_of(word(verdict))
 
 

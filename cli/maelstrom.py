@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, cast, get_args
 
 from ..histories.errors import UsageError
-from .face import Face, one_of
 from .options import STORE, StoreOption
+from .output import Output, one_of
 from .parameters import Argument, Option
 from .status import Status, status_of
 
@@ -126,7 +126,7 @@ def nanoseconds(option: str, seconds: float) -> int:
 
 
 def maelstrom(
-    face: Face,
+    output: Output,
     arguments: Annotated[list[str] | None, Argument(metavar="[test] [-- ARGUMENT...]", help="For the node.")] = None,
     *,
     options: MaelstromOptions,
@@ -146,10 +146,10 @@ def maelstrom(
     from ..harness.plan import Timing
     from ..harness.programs.command import ways
 
-    words, seed = arguments or [], face.seed or 0
+    words, seed = arguments or [], output.seed or 0
     setup = options.setup(words[1:] if words[:1] == ["test"] else words)
     is_forced = one_of("--time", time, ("auto", *get_args(Timing))) != "auto"
-    with face.progress(f"running {options.bin}") as line:
+    with output.progress(f"running {options.bin}") as line:
         trial = try_program(
             setup,
             [cast("Timing", time)] if is_forced else ways(setup.program),
@@ -159,23 +159,23 @@ def maelstrom(
             starts_max=shrink_starts,
             progress=lambda told: setattr(line, "told", told),
         )
-    return _tell(face, trial)
+    return _tell(output, trial)
 
 
-def replay_program(face: Face, plan: Path, store: Path) -> Status:
+def replay_program(output: Output, plan: Path, store: Path) -> Status:
     """`upheld replay` of a plan that names a program."""
     from ..harness.campaigns.store import Store
     from ..harness.maelstrom.trial import replay_plan
 
-    with face.progress(f"replaying {plan}"):
+    with output.progress(f"replaying {plan}"):
         trial = replay_plan(plan, Store(store))
-    return _tell(face, trial)
+    return _tell(output, trial)
 
 
-def _tell(face: Face, trial: Trial) -> Status:
+def _tell(output: Output, trial: Trial) -> Status:
     from ..reports.programs import described, trial_answer
 
     told = described(trial)
-    face.show(lambda: trial_answer(trial, told))
-    face.tell(told)
+    output.show(lambda: trial_answer(trial, told))
+    output.emit_json(told)
     return status_of(told["verdict"])

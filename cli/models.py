@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from ..histories.errors import UpheldError, UsageError
-from .face import one_of
+from .output import one_of
 
 if TYPE_CHECKING:
     from ..specs.model import Model

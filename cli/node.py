@@ -11,15 +11,15 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from ..histories.errors import UsageError, no_such
-from .face import Face, write
 from .listing import registry_of
 from .maelstrom import nanoseconds
+from .output import Output, write
 from .parameters import Argument, Option
 from .status import Status
 
 
 def node(
-    face: Face,
+    output: Output,
     system: Annotated[str, Argument(metavar="SYSTEM", help="Its name, or the file that has it.")],
     *,
     variant: Annotated[str, Option(metavar="V", help="Which way to build it.")] = "reference",
@@ -47,7 +47,7 @@ def node(
         variant=replace(
             built, settings={**built.settings, **dict(_setting(each, built.settings) for each in setting or [])}
         ),
-        seed=(face.seed or 0) + (int(given) if given.isdecimal() else int.from_bytes(os.urandom(8))),
+        seed=(output.seed or 0) + (int(given) if given.isdecimal() else int.from_bytes(os.urandom(8))),
         folder=disk,
         timeout_ns=nanoseconds("--timeout", timeout),
         says_done=bool(given),

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
 from ..histories.errors import UsageError
-from .face import one_of
 from .options import json_value, named, nanoseconds
+from .output import one_of
 from .parameters import Option
 
 if TYPE_CHECKING:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-from .face import Face
 from .listing import registry_of
 from .live import LIVE, replay_live
 from .maelstrom import replay_program
 from .options import STORE, StoreOption
+from .output import Output
 from .parameters import Argument
 from .status import Status, gravest, status_of
 from .stress import stress
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 def replay(
-    face: Face,
+    output: Output,
     plan: Annotated[
         Path, Argument(metavar="PLAN | RUN", help="The plan.json of a run, or stress.json; or the run's name.")
     ],
@@ -48,16 +48,16 @@ def replay(
     if plan.is_dir():
         plan = _plan_of(plan)
     if plan.name == "stress.json":
-        return stress(face, replay=plan, store=store)
+        return stress(output, replay=plan, store=store)
     if (plan.parent / LIVE).is_file():
-        return replay_live(face, plan, store)
+        return replay_live(output, plan, store)
     if read_plan(plan).program:
-        return replay_program(face, plan, store)
-    with face.progress(f"replaying {plan}"):
+        return replay_program(output, plan, store)
+    with output.progress(f"replaying {plan}"):
         registry = registry_of(modules or filter(None, [module_of(plan)]))
         replayed, answer = _replayed(plan, registry, store)
-    face.show(answer)
-    face.tell(
+    output.show(answer)
+    output.emit_json(
         {
             "plan": str(plan.absolute()),
             "digest": replayed.digest,
@@ -69,7 +69,7 @@ def replay(
     judged = gravest(status_of(row.verdict) for row in replayed.results)
     if not _is_strange(replayed):
         return judged
-    face.complain(
+    output.complain(
         f"{plan}: this run is not the one that the plan expects: digest {replayed.digest}, expected {replayed.expected}. "
         "The code has not changed: does the system look at a clock, or roll dice of its own?"
     )

@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-from .face import Face
 from .models import blamed, known_model
 from .options import (
     STORE,
@@ -13,6 +12,7 @@ from .options import (
     ModelOption,
     StoreOption,
 )
+from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading
 from .show import find
@@ -20,7 +20,7 @@ from .status import Status
 
 
 def report(
-    face: Face,
+    out: Output,
     subjects: Annotated[
         list[str], Argument(metavar="RUN-or-HISTORY", help="Files, runs' folders or names, or latest.")
     ],
@@ -52,7 +52,7 @@ def report(
         outside=reading.outside,
         consistency=consistency,
     )
-    with face.progress("writing the report") as line, blamed(question.model):
+    with out.progress("writing the report") as line, blamed(question.model):
         exhibits = []
         for subject in subjects:
             line.told = f"looking at {subject}"
@@ -61,8 +61,8 @@ def report(
         path = output or folder / "report.html"
         is_run = any(exhibit.plan for exhibit in exhibits)
         save(path, report_on(exhibits, open_registry().claims if is_run else {}))
-    face.show(lambda: whole(as_typed(path)))
-    face.tell({"report": str(path.absolute()), "histories": [exhibit.path for exhibit in exhibits]})
+    out.show(lambda: whole(as_typed(path)))
+    out.emit_json({"report": str(path.absolute()), "histories": [exhibit.path for exhibit in exhibits]})
     return Status.UPHELD
 
 

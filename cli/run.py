@@ -6,15 +6,15 @@ from pathlib import Path
 from typing import Annotated
 
 from .campaigns import CampaignOptions
-from .face import Face, one_of
 from .listing import registry_of
 from .options import named
+from .output import Output, one_of
 from .parameters import Argument, Option
 from .status import Status, gravest, status_of
 
 
 def run(
-    face: Face,
+    output: Output,
     system: Annotated[
         str,
         Argument(autocompletion=named("systems"), help="What to run; `upheld list systems` says what there is."),
@@ -70,9 +70,9 @@ def run(
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
     claims = registry.select(claim) if claim else ()
-    with face.progress(f"running {system}") as line:
+    with output.progress(f"running {system}") as line:
         told = options.told(
-            face,
+            output,
             line,
             variant=variant,
             mutants=mutants,
@@ -92,11 +92,13 @@ def run(
             found, status = verification.run_system(system, registry, told, claims), None
         except verification.Interrupted as stopped:
             found, status = stopped.results, Status.INTERRUPTED
-    face.show(lambda: run_answer(found))
+    output.show(lambda: run_answer(found))
     if options.details:
-        face.show(lambda: claims_table(found.claims, mutants))
-        face.show(lambda: groups_table(found.groups))
+        output.show(lambda: claims_table(found.claims, mutants))
+        output.show(lambda: groups_table(found.groups))
         if states := found.states:
-            face.show(lambda: states_told(states))
-    face.tell({"claims": found.claims, "groups": found.groups, **({"states": found.states} if found.states else {})})
+            output.show(lambda: states_told(states))
+    output.emit_json(
+        {"claims": found.claims, "groups": found.groups, **({"states": found.states} if found.states else {})}
+    )
     return status or gravest(status_of(row.verdict) for row in found.claims if row.required)

@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
-from .face import Face
 from .models import blamed, known_model
 from .options import (
     STORE,
@@ -15,6 +14,7 @@ from .options import (
     seconds,
     times,
 )
+from .output import Output
 from .parameters import Argument, Option
 from .reading import Reading
 from .status import Status
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 def show(
-    face: Face,
+    output: Output,
     subject: Annotated[str, Argument(metavar="RUN-or-HISTORY", help="A file, a run's folder or name, or latest.")],
     *,
     process: Annotated[list[str] | None, Option(help="Only this process or session; may be repeated.")] = None,
@@ -61,7 +61,7 @@ def show(
         outside=reading.outside,
         timeout_s=seconds(timeout, "--timeout"),
     )
-    with face.progress(f"looking at {subject}"), blamed(question.model):
+    with output.progress(f"looking at {subject}"), blamed(question.model):
         exhibit = find(subject, store, reading, question)
     view = View(
         processes=tuple(process or ()),
@@ -72,9 +72,9 @@ def show(
         around=around,
         whole=all,
     )
-    face.show(lambda: _drawn(exhibit, view))
-    if face.json:  # it holds every event
-        face.tell(exhibit.told())
+    output.show(lambda: _drawn(exhibit, view))
+    if output.json:  # it holds every event
+        output.emit_json(exhibit.told())
     return Status.UPHELD
 
 

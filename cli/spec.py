@@ -6,8 +6,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from .epilogs import epilog
-from .face import Commands, Face, command
 from .options import nanoseconds, seconds
+from .output import Commands, Output, command
 from .parameters import Argument, Option
 from .specifications import blamed, bounds_of, map_of, specification_of
 from .status import Status, gravest, status_of
@@ -44,18 +44,20 @@ BoundsOption = Annotated[
 VariantOption = Annotated[str, Option("--variant", metavar="V", help="One that is broken on purpose.")]
 
 
-def list_protocols(face: Face) -> Status:
+def list_protocols(output: Output) -> Status:
     """List the protocols that are specified."""
     from ..reports.protocols import protocol_row, protocol_table
     from ..specs.protocols.registry import HOMES, specification
 
     rows = [protocol_row(specification(name)) for name in HOMES]
-    face.show(lambda: protocol_table(rows))
-    face.tell({"protocols": rows})
+    output.show(lambda: protocol_table(rows))
+    output.emit_json({"protocols": rows})
     return Status.UPHELD
 
 
-def show(face: Face, protocol: ProtocolArgument, *, bounds: BoundsOption = None, variant: VariantOption = "") -> Status:
+def show(
+    output: Output, protocol: ProtocolArgument, *, bounds: BoundsOption = None, variant: VariantOption = ""
+) -> Status:
     """Show what a protocol says.
 
     That is what can happen, what must be true, what can be bounded, and how it is broken on purpose. Few states are drawn.
@@ -68,13 +70,13 @@ def show(face: Face, protocol: ProtocolArgument, *, bounds: BoundsOption = None,
         told = bounds_of(bounds or [])
         rules = rules_of(found.built(variant, told))
         described = Described(found, {**found.bounds, **told}, rules, drawn(rules))
-        face.show(lambda: described)
-    face.tell(described.told())
+        output.show(lambda: described)
+    output.emit_json(described.told())
     return Status.UPHELD
 
 
 def explore(
-    face: Face,
+    output: Output,
     protocol: ProtocolArgument,
     *,
     bounds: BoundsOption = None,
@@ -114,20 +116,20 @@ def explore(
         [found.name, *([variant] if variant else []), *(f"{name}={bound}" for name, bound in told.items())]
     )
     answers = []
-    with face.progress(f"exploring {subject}") as line, blamed(found.protocol):
+    with output.progress(f"exploring {subject}") as line, blamed(found.protocol):
 
         def hear(count: int, depth: int) -> None:
             line.told = f"exploring {subject}: {count:,} states in {depth:,} steps"
 
         for answer in check(rules_of(found.built(variant, told)), question, hear):
             answers.append(answer)
-            face.show(lambda answer=answer: _shown(subject, answer))  # type: ignore[misc]  # each its own
+            output.show(lambda answer=answer: _shown(subject, answer))  # type: ignore[misc]  # each its own
     _write(itf, answers)
-    return _end(face, {"protocol": found.name, "variant": variant, "bounds": told}, answers)
+    return _end(output, {"protocol": found.name, "variant": variant, "bounds": told}, answers)
 
 
 def trace(
-    face: Face,
+    output: Output,
     logs: Annotated[list[str], Argument(metavar="LOG...", help="JSON Lines, compressed or not; - for standard input.")],
     *,
     map: Annotated[str, Option("--map", metavar="FILE", help="A Python file that exports MAP.")],
@@ -147,16 +149,16 @@ def trace(
     from ..reports.story import told
 
     found, window_ns = map_of(map), nanoseconds(window, "--window")
-    with face.progress(f"following {', '.join(logs)}"), blamed(type(found), always=True):
+    with output.progress(f"following {', '.join(logs)}"), blamed(type(found), always=True):
         answer = check(
             found,
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
             changes=changes,
-            seed=face.seed or 0,
+            seed=output.seed or 0,
         )
-    face.show(lambda: told(", ".join(logs), describe(answer)))
-    face.tell({"logs": logs, **describe(answer)})
+    output.show(lambda: told(", ".join(logs), describe(answer)))
+    output.emit_json({"logs": logs, **describe(answer)})
     return status_of(word(answer))
 
 
@@ -179,12 +181,12 @@ def _write(path: Path | None, answers: list[SpecAnswer]) -> None:
         write_pieces([json.dumps(run, ensure_ascii=False, indent=1).encode(), b"\n"], path)
 
 
-def _end(face: Face, about: dict[str, Any], answers: list[SpecAnswer]) -> Status:
+def _end(output: Output, about: dict[str, Any], answers: list[SpecAnswer]) -> Status:
     from ..checkers.verdict import describe, word, worst
 
     words = [word(answer.verdict) for answer in answers]
     verdicts = [{"about": answer.about, **describe(answer.verdict), "run": answer.run} for answer in answers]
-    face.tell({**about, "verdict": worst(words), "verdicts": verdicts})
+    output.emit_json({**about, "verdict": worst(words), "verdicts": verdicts})
     return gravest(map(status_of, words))
 
 

@@ -6,8 +6,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import UsageError
-from .face import Face
 from .options import STORE, StoreOption
+from .output import Output
 from .parameters import Argument, Option
 from .status import Status, status_of
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def stress(
-    face: Face,
+    output: Output,
     factory: Annotated[
         str | None,
         Argument(metavar="FACTORY", help="What makes the object: module:name or file.py:name, a class or a function."),
@@ -51,7 +51,7 @@ def stress(
 
     if (factory is None) is (replay is None) or (factory is not None and model is None):
         raise UsageError(_asks(factory, replay))
-    with face.progress(f"stressing {factory or replay}"):
+    with output.progress(f"stressing {factory or replay}"):
         if replay is not None:
             found = replayed(replay)
         else:
@@ -61,12 +61,12 @@ def stress(
                 threads=threads,
                 operations=operations,
                 runs=runs,
-                seed=face.seed or 0,
+                seed=output.seed or 0,
                 calls=_calls(call or []),
                 invoke=invoke,
                 store=store,
             )
-    return _tell(face, factory or str(replay), found)
+    return _tell(output, factory or str(replay), found)
 
 
 def _asks(factory: str | None, replay: Path | None) -> str:
@@ -85,13 +85,13 @@ def _calls(named: list[str]) -> dict[str, str]:
     return {action: method for action, _, method in pairs}
 
 
-def _tell(face: Face, subject: str, found: Stressed) -> Status:
+def _tell(output: Output, subject: str, found: Stressed) -> Status:
     from ..checkers.verdict import describe
 
     verdict: dict[str, Any] = describe(found.verdict)
-    face.show(lambda: _drawn(subject, verdict, found))
+    output.show(lambda: _drawn(subject, verdict, found))
     history = str(found.folder / "history.jsonl") if found.folder else None
-    face.tell({**verdict, "object": subject, "runs": found.runs, "history": history, "replay": found.replay})
+    output.emit_json({**verdict, "object": subject, "runs": found.runs, "history": history, "replay": found.replay})
     return status_of(verdict["verdict"])
 
 

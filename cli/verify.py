@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
 from .campaigns import CampaignOptions
-from .face import Face, one_of
 from .listing import registry_of
 from .options import named
+from .output import Output, one_of
 from .parameters import Argument, Option
 from .status import Status, gravest, status_of
 
@@ -19,7 +19,7 @@ VARIANTS: Final = ("reference", "as-written", "as-meant", "as-stated")
 
 
 def verify(
-    face: Face,
+    output: Output,
     names: Annotated[
         list[str] | None,
         Argument(
@@ -46,24 +46,24 @@ def verify(
 
     one_of("--variant", variant, (*VARIANTS, "all"))
     registry = registry_of(names or ())
-    with face.progress("verifying") as line:
+    with output.progress("verifying") as line:
         variants = VARIANTS if variant == "all" else (variant,)
         try:
-            told = options.told(face, line, runs=runs)
+            told = options.told(output, line, runs=runs)
             results, status = verification.verify(registry.select(names or ()), registry, told, variants), None
         except verification.Interrupted as stopped:
             results, status = stopped.results, Status.INTERRUPTED
     results = with_kept(results, registry, Store(options.store))
-    face.show(lambda: verify_answer(results))
+    output.show(lambda: verify_answer(results))
     if options.details:
-        face.show(lambda: overview(results))
-    path = _report(face, results, options.store)
-    face.show(lambda: whole(f"report: {path}"))
-    face.tell({"claims": results, "report": path and str(path.absolute())})
+        output.show(lambda: overview(results))
+    path = _report(output, results, options.store)
+    output.show(lambda: whole(f"report: {path}"))
+    output.emit_json({"claims": results, "report": path and str(path.absolute())})
     return status or reference_status(results)
 
 
-def _report(face: Face, results: list[ClaimResult], store: Path) -> Path | None:
+def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | None:
     """Write the report, and answer where; a verdict stands whether or not it can be written."""
     from ..histories.errors import UpheldError
     from ..reports.exhibit import exhibits_of
@@ -74,7 +74,7 @@ def _report(face: Face, results: list[ClaimResult], store: Path) -> Path | None:
     try:
         save(path, report_on_claims(results, exhibits_of(results)))
     except UpheldError as error:
-        face.complain(f"there is no report: {error}")
+        output.complain(f"there is no report: {error}")
         return None
     return path
 

@@ -30,7 +30,7 @@ from upheld import (
 )
 from upheld.harness.plan import PlannedOperation
 from upheld.harness.system import Stage
-from upheld.impl.node import ClientOutbox, Dice, Outbox
+from upheld.impl.node import ClientOutbox, Outbox, Rng
 
 
 class Write(Request, frozen=True):
@@ -113,7 +113,7 @@ class WritesAndReads:
 
     minimum: Mapping[str, int] = field(default_factory=dict)
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
         step_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
         planned = [
@@ -125,7 +125,7 @@ class WritesAndReads:
             )
             for turn in range(stage.intensity)
             for client in range(stage.clients)
-            for action in [dice.choice(("write", "read"))]
+            for action in [rng.choice(("write", "read"))]
         ]
         return [*planned, PlannedOperation(client=0, at_ns=stage.final_ns, action="read")]
 

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from ..histories.errors import UsageError
 from ..impl.node import SECOND, Invocation
 from .plan import Fault, Phases, Plan, PlannedOperation
-from .randomness import Luck, stream
+from .randomness import SeededRng, stream
 from .swarm import SIZE_WEIGHTS, generate_plan
 from .system import System
 
@@ -45,7 +45,7 @@ def experiment_plan(
     sizes = {size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes if size > 1}
     if experiment is None or not sizes:
         raise UsageError(f"{system.name} has no experiment on two sides of a partition")
-    draw = Luck(stream(seed, "experiment"))
+    draw = SeededRng(stream(seed, "experiment"))
     workload = next(iter(system.variant(variant).workloads))
     plan = generate_plan(
         system,

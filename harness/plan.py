@@ -26,7 +26,7 @@ ok operation on the same key that had one (neither null nor a truth value, which
 
 
 Fences: TypeAlias = Literal["strict", "virtual"]
-"""What happens when code reaches for a clock or dice of its own: it ends the run, or it is answered (`harness.fences`)."""
+"""What happens when code reaches for a clock or dice of its own: it ends the run, or it is answered (`harness.guards`)."""
 
 Timing: TypeAlias = Literal["says", "preload", "kernel", "real"]
 

@@ -32,7 +32,7 @@ def stream(seed: int, purpose: str, place: str = "") -> random.Random:
     return random.Random(int.from_bytes(key, "big"))  # noqa: S311  # reproducible on purpose
 
 
-class Luck:
+class SeededRng:
     """Dice (see `impl.node.Dice`) that draw from one stream."""
 
     __slots__ = ("_bits", "_random")

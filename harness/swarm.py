@@ -17,7 +17,7 @@ from .faults import kinds_of
 from .faults.drawing import draw_faults
 from .faults.storm import Bounds, Storm
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
-from .randomness import QUANTILES, Luck, delays, stream
+from .randomness import QUANTILES, SeededRng, delays, stream
 from .system import Budget, Stage, System, Variant, Workload
 
 STORM_NS: Final = (2 * SECOND, 4 * SECOND)
@@ -67,7 +67,7 @@ def generate_plan(
         raise no_such("workload", workload, built.workloads, of=f"{system.name} {variant}")
     if nodes is not None and nodes < 1:
         raise UsageError(f"a plan of {nodes} nodes; there must be one at least")
-    draw = Luck(stream(seed, "swarm", "cluster"))
+    draw = SeededRng(stream(seed, "swarm", "cluster"))
     size = nodes or draw.weighted({size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes})
     settings = {**built.settings, **_scaled(built, seed), **(settings or {})}
     delay = _delay(draw)
@@ -86,7 +86,7 @@ def generate_plan(
         intensity=draw.logarithmic(40, 150) // clients,
     )
     storm = Storm(
-        Luck(stream(seed, "swarm", "faults")),
+        SeededRng(stream(seed, "swarm", "faults")),
         kinds_within(system.budget, built, profile, beyond_budget=beyond_budget),
         _bounds(system.budget, built, size, beyond_budget=beyond_budget),
         names=names,
@@ -112,7 +112,7 @@ def generate_plan(
         operations=_without(storm.gone, operations, stage, pinned=system.clients_pinned),
         faults=faults,
         forsaken=forsaken,
-        links={"*": _link(Luck(stream(seed, "swarm", "links")), delay)},
+        links={"*": _link(SeededRng(stream(seed, "swarm", "links")), delay)},
         disks={"*": Disk(sync_ns=draw.logarithmic(20, 5_000) * 1_000)},
         phases=phases,
     )
@@ -123,17 +123,17 @@ def generate_plan(
 
 def _scaled(variant: Variant, seed: int) -> dict[str, Any]:
     """The parameters that plans scale, each from luck of its own."""
-    return {name: drawn(Luck(stream(seed, "setting", name))) for name, drawn in variant.ranges.items()}
+    return {name: drawn(SeededRng(stream(seed, "setting", name))) for name, drawn in variant.ranges.items()}
 
 
 def _front(variant: Variant, seed: int) -> Literal["one", "per_client"]:
     """Whether all clients share the object in front of the machines."""
     if variant.front != "both":
         return variant.front
-    return Luck(stream(seed, "swarm", "front")).choice(("one", "per_client"))
+    return SeededRng(stream(seed, "swarm", "front")).choice(("one", "per_client"))
 
 
-def _delay(draw: Luck) -> Delay:
+def _delay(draw: SeededRng) -> Delay:
     """A third of a millisecond to twenty-five on average, in any shape."""
     mean_ns = draw.logarithmic(300, 25_000) * 1_000
     shape = draw.weighted({"uniform": 4, "exponential": 3, "lognormal": 2, "heavy_tail": 1, "constant": 1})
@@ -144,18 +144,18 @@ def _delay(draw: Luck) -> Delay:
     return Delay(shape=shape, min_ns=mean_ns // 10, mean_ns=mean_ns, max_ns=min(DELAY_MAX_NS, 50 * mean_ns))
 
 
-def _link(draw: Luck, delay: Delay) -> Link:
+def _link(draw: SeededRng, delay: Delay) -> Link:
     """One in four keeps the order of sending. None is narrow or loses anything all along: the heal must end what hurts."""
     return Link(delay=delay, fifo=draw.happens(1, 4))
 
 
-def _client_timeout(draw: Luck, settings: Mapping[str, Any], delay: Delay) -> int:
+def _client_timeout(draw: SeededRng, settings: Mapping[str, Any], delay: Delay) -> int:
     """Ten median round trips at least; and what the system asks for by `client_timeout_ns`, or 0.3 to 1 s."""
     asked = int(settings.get("client_timeout_ns") or draw.logarithmic(300, 1_000) * MS)
     return max(asked, 20 * delays(delay)[QUANTILES // 2])
 
 
-def _phases(draw: Luck, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
+def _phases(draw: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
     heal_ns = draw.between(*(bound // MS for bound in STORM_NS)) * MS
     quiet_ns = heal_ns + int(settings.get("recovery_ns", RECOVERY_NS))
     final_ns = quiet_ns + timeout_ns // 2
@@ -168,8 +168,8 @@ def _operations(workload: Workload, stage: Stage, seed: int, *, pinned: bool) ->
 
     Kinds without which a run would prove nothing stay.
     """
-    planned = workload.operations(stage, Luck(stream(seed, "swarm", "operations")))
-    draw = Luck(stream(seed, "swarm", "actions"))
+    planned = workload.operations(stage, SeededRng(stream(seed, "swarm", "operations")))
+    draw = SeededRng(stream(seed, "swarm", "actions"))
     actions = dict.fromkeys(operation.action for operation in planned if operation.at_ns < stage.heal_ns)
     left_out = {action for action in actions if action not in workload.minimum and draw.happens(1, 4)}
     kept = [operation for operation in planned if operation.action not in left_out or operation.at_ns >= stage.heal_ns]

@@ -9,8 +9,9 @@ from typing import Any, Final, Literal, Protocol, TypeAlias
 
 import msgspec
 
+from ..aliases import renamed_parameters
 from ..histories.errors import UsageError, no_such
-from ..impl.node import Client, Context, Dice, Invocation, Node
+from ..impl.node import Client, Context, Invocation, Node, Rng
 from ..specs.model import Model
 from .plan import Plan, PlannedOperation
 
@@ -53,7 +54,8 @@ class Workload(Protocol):
         """The least number of ok operations while faults act, by action."""
         ...
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    @renamed_parameters(dice="rng")
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run, the final reads included (pinned to a node each)."""
         ...
 
@@ -112,7 +114,7 @@ class Variant:
     mutants: tuple[type[Any], ...] = ()
     masks: tuple[type[Any], ...] = ()
     settings: Mapping[str, Any] = field(default_factory=dict)
-    ranges: Mapping[str, Callable[[Dice], Any]] = field(default_factory=dict)
+    ranges: Mapping[str, Callable[[Rng], Any]] = field(default_factory=dict)
     front: Literal["one", "per_client", "both"] = "per_client"
     runs: int = 60
     operator: ClientFactory | None = None

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final, TypeAlias
 
-from ..impl.node import Dice
+from ..aliases import renamed_parameters
+from ..impl.node import Rng
 from .plan import LAST, PlannedOperation
 from .system import Stage
 
@@ -14,27 +15,30 @@ Places: TypeAlias = Callable[[], str]
 """Names the node that the next operation turns to; "" leaves it to the client."""
 
 
-def spread(dice: Dice, count: int, begin_ns: int, end_ns: int) -> list[int]:
+@renamed_parameters(dice="rng")
+def spread(rng: Rng, count: int, begin_ns: int, end_ns: int) -> list[int]:
     """So many moments between two, in order."""
-    return sorted(begin_ns + dice.below(max(1, end_ns - begin_ns)) for _ in range(count))
+    return sorted(begin_ns + rng.below(max(1, end_ns - begin_ns)) for _ in range(count))
 
 
-def places(stage: Stage, dice: Dice) -> Places:
+@renamed_parameters(dice="rng")
+def places(stage: Stage, rng: Rng) -> Places:
     """How a client chooses nodes: it is free to, it stays with one, or it turns to any."""
-    match dice.below(3):
+    match rng.below(3):
         case 0:
             return lambda: ""
         case 1:
-            mine = dice.choice(stage.nodes)
+            mine = rng.choice(stage.nodes)
             return lambda: mine
         case _:
-            return lambda: dice.choice(stage.nodes)
+            return lambda: rng.choice(stage.nodes)
 
 
-def drawn(dice: Dice, weights: Mapping[str, float]) -> str:
+@renamed_parameters(dice="rng")
+def drawn(rng: Rng, weights: Mapping[str, float]) -> str:
     """One of the names, each with its weight."""
     possible = [name for name, weight in weights.items() if weight > 0]
-    left = dice.random() * sum(weights.values())
+    left = rng.random() * sum(weights.values())
     for name in possible[:-1]:
         left -= weights[name]
         if left < 0:
@@ -50,7 +54,7 @@ RARELY_TO_OFTEN: Final = (0.0, 0.25, 1.0, 3.0)
 class Usage:
     """A workload without options: `operations` draws all operations of a run, and `minimum` is that of `system.Workload`."""
 
-    operations: Callable[[Stage, Dice], Sequence[PlannedOperation]]
+    operations: Callable[[Stage, Rng], Sequence[PlannedOperation]]
     minimum: Mapping[str, int] = field(default_factory=dict)
 
 
@@ -77,28 +81,29 @@ class GetsAndPuts:
     after_heal: int = 2
     minimum: Mapping[str, int] = field(default_factory=lambda: {"get": 2, "put": 2})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    @renamed_parameters(dice="rng")
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
-        keys = self._keys(stage, dice)
+        keys = self._keys(stage, rng)
         values = iter(range(1, 1_000_000_000))
-        weights = self._mix(dice)
+        weights = self._mix(rng)
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            place = places(stage, dice)
-            times = spread(dice, stage.intensity, stage.begin_ns, stage.heal_ns)
-            times += spread(dice, self.after_heal, stage.heal_ns, stage.quiet_ns)
+            place = places(stage, rng)
+            times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
+            times += spread(rng, self.after_heal, stage.heal_ns, stage.quiet_ns)
             planned += [
-                operation(client, at_ns, drawn(dice, weights), dice.choice(keys), values, place()) for at_ns in times
+                operation(client, at_ns, drawn(rng, weights), rng.choice(keys), values, place()) for at_ns in times
             ]
         return [*planned, *final_reads(stage, keys)]
 
-    def _keys(self, stage: Stage, dice: Dice) -> tuple[str, ...]:
+    def _keys(self, stage: Stage, rng: Rng) -> tuple[str, ...]:
         needed = stage.clients * stage.intensity // self.per_key
-        count = max(1, min(self.keys_max, needed + dice.below(2)))
+        count = max(1, min(self.keys_max, needed + rng.below(2)))
         return tuple("xyzuvwrst"[:count])
 
-    def _mix(self, dice: Dice) -> dict[str, float]:
-        usual = {action: dice.choice(RARELY_TO_OFTEN) for action in self.actions}
+    def _mix(self, rng: Rng) -> dict[str, float]:
+        usual = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions}
         return usual | {action: max(1.0, usual[action]) for action in self.always}
 
 
@@ -119,17 +124,18 @@ class AddsAndReads:
     after_heal: int = 2
     minimum: Mapping[str, int] = field(default_factory=lambda: {"add": 2, "read": 1})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    @renamed_parameters(dice="rng")
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
-        weights = {self.add: 1.0, self.read: dice.choice(RARELY_TO_OFTEN)}
+        weights = {self.add: 1.0, self.read: rng.choice(RARELY_TO_OFTEN)}
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            place = places(stage, dice)
-            times = spread(dice, stage.intensity, stage.begin_ns, stage.heal_ns)
-            times += spread(dice, self.after_heal, stage.heal_ns, stage.quiet_ns)
+            place = places(stage, rng)
+            times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
+            times += spread(rng, self.after_heal, stage.heal_ns, stage.quiet_ns)
             for at_ns in times:
-                action = drawn(dice, weights)
-                amount = 1 + dice.below(self.amount_max) if action == self.add else None
+                action = drawn(rng, weights)
+                amount = 1 + rng.below(self.amount_max) if action == self.add else None
                 planned.append(
                     PlannedOperation(client=client, at_ns=at_ns, action=action, argument=amount, node=place())
                 )

@@ -8,12 +8,12 @@ from typing import Any
 
 import msgspec
 
-from .codecs import trace as trace_codec
-from .codecs.codec import FailedCas
-from .codecs.dates import First
 from .errors import MalformedHistory
 from .event import MISSING, Missing
-from .formats import WRITERS, named
+from .formats import trace as trace_codec
+from .formats.codec import FailedCas
+from .formats.dates import First
+from .formats.registry import WRITERS, named
 from .history import History, NilRead, Order
 from .reading import DEFAULT_OPTIONS, ReadingOptions
 from .sinks import write_pieces

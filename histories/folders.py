@@ -9,10 +9,10 @@ from typing import Any, Final
 
 import msgspec
 
-from .codecs.edn import EdnReader
-from .codecs.fields import decode
 from .errors import MalformedHistory, UsageError
-from .formats import is_history
+from .formats.edn import EdnReader
+from .formats.fields import decode
+from .formats.registry import is_history
 from .sources import DEFAULT_LIMITS, Limits, open_source
 from .values import Map, to_json
 

@@ -9,13 +9,13 @@ from collections.abc import Iterable, Mapping
 from math import isnan
 from typing import Any, Final
 
-from .codecs.codec import Draft
-from .codecs.headings import Headings
-from .codecs.parts import ColumnTable, RowBatch
-from .codecs.record_parts import Records
-from .codecs.rows import add_table
 from .errors import UsageError
 from .event import MISSING
+from .formats.codec import Draft
+from .formats.headings import Headings
+from .formats.parts import ColumnTable, RowBatch
+from .formats.record_parts import Records
+from .formats.rows import add_table
 from .header import Header
 from .sources import DEFAULT_LIMITS
 

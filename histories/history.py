@@ -26,7 +26,7 @@ from .real_time import keeps_own_order, ranks, real_time_places
 from .values import Value, identity
 
 if TYPE_CHECKING:
-    from .codecs.codec import Draft
+    from .formats.codec import Draft
 
 __all__ = (
     "ABSENT",

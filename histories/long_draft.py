@@ -13,12 +13,12 @@ import numpy as np
 
 from .builder import ColumnsBuilder
 from .by_time import ByTime
-from .codecs.codec import INDEXED, Draft
-from .codecs.pairs import are_pairs, split
 from .columns import CODES, Columns
 from .errors import MalformedHistory
 from .event import Kind, Process
 from .event_batches import add_batch, batch_of
+from .formats.codec import INDEXED, Draft
+from .formats.pairs import are_pairs, split
 from .header import Header
 from .history import History
 from .long_history import LongHistory

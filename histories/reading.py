@@ -10,12 +10,12 @@ from typing import Any, BinaryIO, Final, TypeVar
 
 import msgspec
 
-from .codecs.codec import Draft, FailedCas
-from .codecs.dates import First
 from .encodings import must_be_known
 from .errors import MalformedHistory
 from .event import MISSING, Missing
-from .formats import CODECS, empty, is_history, named, recognise
+from .formats.codec import Draft, FailedCas
+from .formats.dates import First
+from .formats.registry import CODECS, empty, is_history, named, recognise
 from .frames import add_frame
 from .header import EMPTY_HEADER, Header, NilRead, Order
 from .history import History

@@ -28,9 +28,9 @@ from typing import Any, Final, Literal, Self, TypeAlias
 
 import msgspec
 
-from .codecs.jsonl import decode_object, encode_event, encode_header
 from .errors import MalformedHistory, UsageError
 from .event import MISSING, NOTHING, Event, Kind, Missing, Process
+from .formats.jsonl import decode_object, encode_event, encode_header
 from .history import EMPTY_HEADER, Header
 from .open_operation import OpenOperation, describe, told
 from .sources import open_source

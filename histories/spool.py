@@ -7,10 +7,10 @@ import tempfile
 from pathlib import Path
 from typing import Final
 
-from .codecs.codec import Draft
 from .columns import ABSENT
 from .errors import MalformedHistory
-from .formats import recognise
+from .formats.codec import Draft
+from .formats.registry import recognise
 from .history import History
 from .reading import ReadingOptions
 from .sources import Source

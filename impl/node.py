@@ -148,7 +148,7 @@ class Clock(Protocol):
         ...
 
 
-class Dice(Protocol):
+class Rng(Protocol):
     """A node's own luck, drawn from the plan's seed."""
 
     def random(self) -> float:
@@ -168,6 +168,10 @@ class Dice(Protocol):
         ...
 
 
+Dice = Rng
+"""Alias of `Rng`."""
+
+
 class Context(msgspec.Struct, frozen=True):
     """What a node or a client is made from.
 
@@ -184,10 +188,15 @@ class Context(msgspec.Struct, frozen=True):
     id: NodeId
     peers: tuple[NodeId, ...]
     clock: Clock
-    dice: Dice
+    dice: Rng
     stored: Mapping[Key, Any] = {}
     damaged: frozenset[Key] = frozenset()
     settings: Mapping[str, Any] = {}
+
+    @property
+    def rng(self) -> Rng:
+        """The random number generator of this node or client."""
+        return self.dice
 
 
 class Node(Protocol):

@@ -75,7 +75,7 @@ class SequentialNode:
         self._spawned: dict[str, Callable[[], Task]] = {}
         self._gathering: dict[str, str] = {}
         # An answer to a call of an earlier life must not find a call of this one: each life counts from elsewhere.
-        self._number = context.dice.below(1 << 32) << 20
+        self._number = context.rng.below(1 << 32) << 20
 
     # --- what a subclass writes
 
@@ -170,7 +170,7 @@ class SequentialNode:
         """Begin another task soon (`go function(arguments)`): nothing orders it against other tasks."""
         name = f"spawn {self.fresh()}"
         self._spawned[name] = lambda: function(*arguments)
-        self.out.set_timer(name, self.context.dice.below(self.spawn_delay_ns))
+        self.out.set_timer(name, self.context.rng.below(self.spawn_delay_ns))
 
     def fresh(self) -> int:
         """A number that this node uses only once, also across its lives."""

@@ -11,8 +11,8 @@ from typing import Any, Final
 from ..claims.results import ClaimResult
 from ..harness.campaigns.store import read_verdicts
 from ..harness.plan import Plan, read_plan
-from ..histories.codecs.jsonl import encode_event
 from ..histories.files import read_history, read_trace
+from ..histories.formats.jsonl import encode_event
 from ..histories.history import History
 from ..histories.trace import Note, Trace
 

@@ -51,7 +51,7 @@ class ActsAs(NamedTuple):
     """What kind of object a model is, so that its histories can be decided without a search.
 
     Attributes:
-        kind: its name, such as `register`; `checkers/linearizability/direct/` has them all.
+        kind: its name, such as `register`; `checkers/linearizability/monitors/` has them all.
         words: for each action, what that kind of object calls it.
         start: the value that is there at first.
         size: how much there is room for, where that is limited.

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Final, NamedTuple
 
-from ..harness.randomness import Luck, stream
+from ..harness.randomness import SeededRng, stream
 from ..impl.node import MS, Context, Effect, Key, Message, Node, NodeId, RecordingOutbox
 
 CLIENT: Final = "c0"
@@ -128,7 +128,7 @@ class Rehearsal:
 
         self._unsynced[name].clear()
         self._timers = {timer: None for timer in self._timers if timer[0] != name}
-        luck = Luck(stream(len(self.steps), "rehearsal", name))
+        luck = SeededRng(stream(len(self.steps), "rehearsal", name))
         context = Context(name, self._names, self._clock, luck, stored=dict(self._disks[name]), settings=self._settings)
         self._nodes[name] = self._factory(context)
         self._nodes[name].on_start(out)

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from ..harness.faults import FAULTS, kinds_of
 from ..harness.faults.storm import Bounds, Storm
 from ..harness.plan import Fault, Plan
-from ..harness.randomness import Luck
+from ..harness.randomness import SeededRng
 from ..harness.swarm import generate_plan
 from ..harness.system import System
 from ..impl.node import MS, SECOND
@@ -96,7 +96,7 @@ def _some(things: Sequence[T]) -> st.SearchStrategy[tuple[T, ...]]:
     return places.map(lambda drawn: tuple(things[at] for at in sorted(set(drawn))))
 
 
-class _Dice(Luck):
+class _Dice(SeededRng):
     """Dice that Hypothesis throws, so that what is drawn with them shrinks."""
 
     def __init__(self, draw: st.DrawFn) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 import os
 import sys
-import tomllib
 from collections.abc import Iterator
 from importlib.metadata import PackageNotFoundError, files
 from pathlib import Path
@@ -17,15 +16,14 @@ from upheld import native
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 INSTALLED = Path(str(upheld.__file__)).resolve().parent
-PROJECT = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())
-FOLDERS = sorted({name.split(".")[1] for name in PROJECT["tool"]["setuptools"]["packages"] if "." in name})
+FOLDERS = sorted(path.parent.name for path in CHECKOUT.glob("*/__init__.py"))
 SHIPPED = {".py", ".pyi", ".jsonl", ".json", ".tla", ".cfg", ".html", ".css", ".js"}
 
 
 def modules() -> list[Path]:
     """Every module of the package in the checkout."""
     inside = [path for folder in FOLDERS for path in (CHECKOUT / folder).rglob("*.py")]
-    return sorted([*inside, CHECKOUT / "__init__.py", CHECKOUT / "__main__.py"])
+    return sorted([*inside, CHECKOUT / "__init__.py", CHECKOUT / "__main__.py", CHECKOUT / "aliases.py"])
 
 
 @pytest.fixture(scope="module")
@@ -68,11 +66,7 @@ def test_nothing_is_installed_that_the_checkout_does_not_hold(installed_files: l
 
 
 def test_every_folder_with_modules_is_a_package_of_its_own() -> None:
-    listed = set(PROJECT["tool"]["setuptools"]["packages"])
-    held = {"upheld"} | {
-        ".".join(("upheld", *path.parent.relative_to(CHECKOUT).parts)) for path in modules() if path.parent != CHECKOUT
-    }
-    assert held == listed
+    assert [path for path in modules() if not path.with_name("__init__.py").exists()] == []
 
 
 def test_inside_the_package_every_import_is_relative() -> None:

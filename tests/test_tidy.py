@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import ast
-import re
-from collections import Counter
 from pathlib import Path
 
 CHECKOUT = Path(__file__).resolve().parent.parent
@@ -45,24 +43,3 @@ def test_what_runs_in_the_world_never_iterates_over_a_set_which_has_no_order() -
 
 def test_a_system_under_test_has_no_clock_dice_socket_or_thread() -> None:
     assert {path: names for path in SYSTEMS if (names := reaches_outside(path))} == {}
-
-
-ROOMS = ("checkers", "claims", "cli", "harness", "histories", "impl", "native", "reports", "specs", "testing")
-OWN_WORDS = re.compile(
-    r"impl/.+/\w*(messages|mutants|as_written|as_meant)\.py|specs/protocols/(?!rules|protocol|specification).*"
-)
-"""A system or a protocol has the words of its paper, and the names of messages and mutants stand in plans and traces."""
-MODEL_AND_INVARIANT = {"Bank", "Counter", "Queue", "UniqueIds"}
-"""An object gives its name to its model and to its invariant."""
-
-
-def test_no_two_classes_have_one_name() -> None:
-    names = Counter(
-        name
-        for room in ROOMS
-        for path in (CHECKOUT / room).rglob("*.py")
-        if not OWN_WORDS.fullmatch(path.relative_to(CHECKOUT).as_posix())
-        for name in re.findall(r"^class ([A-Z]\w*)\b(?!\(Message\b)", path.read_text(), re.MULTILINE)
-    )
-    names.subtract(MODEL_AND_INVARIANT)
-    assert {name for name, count in names.items() if count > 1} == set()

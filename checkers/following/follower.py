@@ -6,9 +6,9 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final, Self
 
-from ...histories.codecs.jsonl import encode_event
 from ...histories.errors import UpheldError, UsageError
 from ...histories.event import Event, Missing
+from ...histories.formats.jsonl import encode_event
 from ...histories.history import History
 from ...histories.reading import DEFAULT_OPTIONS, ReadingOptions
 from ...histories.spool import Spool

@@ -16,8 +16,8 @@ from ...histories.turns import READS
 from ...histories.values import Value, identity
 from ...specs.model import ActsAs, Model, acts_as, is_shipped, member
 from ...specs.objects.queue import Queue
-from ..linearizability.direct import settled
 from ..linearizability.engine import engine_for
+from ..linearizability.monitors import settled
 from ..linearizability.observed import observed
 from ..linearizability.outside import is_cell
 from ..linearizability.prepare import Form, form_of, prepare

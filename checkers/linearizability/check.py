@@ -19,11 +19,11 @@ from ..reads_from.traced import Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, word
 from .bounds import out_of_bounds
 from .certificates import must_have_no_order
-from .direct import Settled, settled
-from .direct.settled import HANDFUL
 from .engine import Searcher, engine_for
 from .judgement import Judgement, by_bounds, by_rule
 from .lines import LINES_MAX
+from .monitors import Settled, settled
+from .monitors.settled import HANDFUL
 from .outside import Beyond, Wider
 from .prepare import Prepared, judged, prepare
 from .search import Found

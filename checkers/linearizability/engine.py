@@ -13,13 +13,13 @@ from msgspec.structs import replace
 from ... import native
 from ...histories.errors import UsageError
 from ...specs.consistency.lattice import Contradiction
+from .beam.evictions import Timetable, sweep_cache
+from .beam.retreats import Swept
+from .beam.sums import Postings, are_small, sweep_sums
 from .cells import DEEDS, Cells
 from .prepare import Forms, Integers, Prepared, Shard
 from .repair import FormFacts, Repaired, repair
 from .search import Found, Transition, search
-from .sweeps.evictions import Timetable, sweep_cache
-from .sweeps.retreats import Swept
-from .sweeps.sums import Postings, are_small, sweep_sums
 from .transitions import ENTRY_BYTES, MEMORY_MAX, START, Transitions
 
 STEPS_MAX: Final = 10_000_000

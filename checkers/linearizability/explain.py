@@ -18,8 +18,8 @@ from ...histories.values import identity, same
 from ...specs.model import Model, put_by, shard_of, shown_by
 from ..verdict import Anomaly
 from .certificates import must_have_none_from
-from .direct.values import place_of
 from .engine import Searcher
+from .monitors.values import place_of
 from .prefix import Part
 from .prepare import Prepared, answer_of, call_of, form_of
 from .reduce import Counterexample, Reducer

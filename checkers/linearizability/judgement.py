@@ -15,11 +15,11 @@ from ...specs.model import Model, model_name
 from ..reads_from.reading import assumed, why_nothing_is_proven
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .bounds import BY_BOUNDS, OutOfBounds
-from .direct import Settled
-from .direct.settled import HANDFUL
 from .engine import Searcher, budget
 from .explain import Explanation, Whole, explanations
 from .lines import lines_of
+from .monitors import Settled
+from .monitors.settled import HANDFUL
 from .observed import observed, told_unread
 from .outside import Beyond
 from .prepare import Prepared, call_of

@@ -18,7 +18,7 @@ from ...histories.history import History
 from ...histories.pairing import Pairing
 from ...histories.values import Value, identities
 from ...specs.model import Call, Model, Shift, acknowledgements, is_pure, is_shipped, member, model_name, shard_of
-from .direct.values import place_of
+from .monitors.values import place_of
 
 NEVER: Final = 2**63 - 1
 """Where a pending operation ends."""

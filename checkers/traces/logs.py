@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from ...histories.codecs.jsonl import decode_object
 from ...histories.errors import MalformedHistory
+from ...histories.formats.jsonl import decode_object
 from ...histories.sources import open_source
 from ...histories.trace import FACTS, Trace
 from .mapping import Event

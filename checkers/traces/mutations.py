@@ -38,14 +38,14 @@ class Power:
 
 def power(mapping: LogMap, events: Sequence[Event], *, count: int, seed: int = 0) -> Power:
     """Change a log that is a behaviour in so many places, or in all of them if there are fewer."""
-    dice = Random(seed)  # noqa: S311  # no secret
-    places = set(dice.sample(range(len(events)), min(count, len(events))))
+    rng = Random(seed)  # noqa: S311  # no secret
+    places = set(rng.sample(range(len(events)), min(count, len(events))))
     validator = begun(mapping)
     noticed, missed = 0, []
     for place, event in enumerate(events):
         changes = list(_changes(validator, events, place)) if place in places else []
         if changes:
-            change = dice.choice(changes)
+            change = rng.choice(changes)
             if _is_noticed(validator, change, events[place + len(change.before) :]):
                 noticed += 1
             else:

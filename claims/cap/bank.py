@@ -20,7 +20,7 @@ from ...histories.values import Map
 from ...impl.cap.bank import as_meant, as_written
 from ...impl.cap.bank.mutants import MUTANTS
 from ...impl.cap.bank.reference import BankClient, ReplicatedBank
-from ...impl.node import SECOND, Dice, Invocation
+from ...impl.node import SECOND, Invocation, Rng
 from ...specs.model import Call
 from ...specs.objects.bank import Bank as BankModel
 from ..claim import Claim, Trials
@@ -38,27 +38,27 @@ STEPS_MAX: Final = 200_000
 """Some seconds of search. Each transfer of which nobody knows whether it was made may double what there is to look at."""
 
 
-def _transfer(dice: Dice, carelessness: float) -> dict[str, Any]:
-    accounts = (*OPENING, STRANGER) if dice.random() < carelessness else tuple(OPENING)
-    amount = dice.below(6) - 5 if dice.random() < carelessness else 1 + dice.below(12)
-    return {"from": dice.choice(accounts), "to": dice.choice(accounts), "amount": amount}
+def _transfer(rng: Rng, carelessness: float) -> dict[str, Any]:
+    accounts = (*OPENING, STRANGER) if rng.random() < carelessness else tuple(OPENING)
+    amount = rng.below(6) - 5 if rng.random() < carelessness else 1 + rng.below(12)
+    return {"from": rng.choice(accounts), "to": rng.choice(accounts), "amount": amount}
 
 
-def transfers(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def transfers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Clients move money between accounts, some of it more than there is, and look at the balances.
 
     Now and then one asks for what makes no sense: an amount of nothing or less, or an account that there is not.
     """
     weights = {"transfer": 1.0, "read": 1.0}
-    carelessness = dice.choice(RARELY_TO_OFTEN) / 10
+    carelessness = rng.choice(RARELY_TO_OFTEN) / 10
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        place = places(stage, dice)
-        times = spread(dice, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
-        asked = [(at_ns, drawn(dice, weights)) for at_ns in times]
-        asked += [(at_ns, "transfer") for at_ns in spread(dice, 3, stage.heal_ns, stage.quiet_ns)]
+        place = places(stage, rng)
+        times = spread(rng, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
+        asked = [(at_ns, drawn(rng, weights)) for at_ns in times]
+        asked += [(at_ns, "transfer") for at_ns in spread(rng, 3, stage.heal_ns, stage.quiet_ns)]
         for at_ns, action in asked:
-            argument = _transfer(dice, carelessness) if action == "transfer" else None
+            argument = _transfer(rng, carelessness) if action == "transfer" else None
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=argument, node=place()))
     return [*planned, *final_reads(stage, (None,), "read")]
 
@@ -76,7 +76,7 @@ SYSTEM: Final = System(
             nodes=ReplicatedBank,
             client=BankClient,
             mutants=MUTANTS,
-            ranges={"snapshot_every": lambda dice: dice.choice((0, 20, 5))},
+            ranges={"snapshot_every": lambda rng: rng.choice((0, 20, 5))},
         ),
         "as-written": _variant(nodes=as_written.BankNode, client=as_written.BankingSystem, front="both"),
         "as-meant": _variant(nodes=as_meant.BankNode, client=as_meant.BankingSystem, front="both"),

@@ -24,7 +24,7 @@ from ...impl.cap.feed import as_meant, as_written
 from ...impl.cap.feed.client import FeedClient
 from ...impl.cap.feed.mutants import MUTANTS
 from ...impl.cap.feed.reference import FeedNode
-from ...impl.node import MS, Dice, Invocation
+from ...impl.node import MS, Invocation, Rng
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS, setting
@@ -50,15 +50,15 @@ class Posting:
     reads: int = 1
     minimum: Mapping[str, int] = field(default_factory=lambda: {"post": 3, "read": 3})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            home = dice.choice(stage.nodes)
-            for at_ns in spread(dice, stage.intensity // 2, stage.begin_ns, stage.heal_ns):
-                action = drawn(dice, {"post": self.posts, "read": self.reads})
+            home = rng.choice(stage.nodes)
+            for at_ns in spread(rng, stage.intensity // 2, stage.begin_ns, stage.heal_ns):
+                action = drawn(rng, {"post": self.posts, "read": self.reads})
                 text = f"p{len(planned) + 1}" if action == "post" else None
-                user = dice.choice(self.users)
+                user = rng.choice(self.users)
                 planned.append(PlannedOperation(client, at_ns, action, key=user, argument=text, node=home))
         return [*planned, *final_reads(stage, self.users, "read")]
 
@@ -88,7 +88,7 @@ SYSTEM: Final = System(
             nodes=FeedNode,
             client=FeedClient,
             mutants=MUTANTS,
-            ranges={"batch_max": lambda dice: dice.choice((64, 64, 3))},
+            ranges={"batch_max": lambda rng: rng.choice((64, 64, 3))},
         ),
         "as-written": _variant(nodes=as_written.FeedNode, client=as_written.SocialMediaSystem, front="both"),
         "as-meant": _variant(nodes=as_meant.FeedNode, client=as_meant.SocialMediaSystem, front="both"),

@@ -18,7 +18,7 @@ from ...harness.workloads import GetsAndPuts
 from ...impl.consensus.client import StoreClient
 from ...impl.consensus.paxos.multi import MultiPaxos
 from ...impl.consensus.paxos.multi_mutants import MUTANTS
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.maps.multi_paxos import MAP as MULTI_PAXOS
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
@@ -37,9 +37,9 @@ SETTINGS: Final = {**LOG_SETTINGS, "snapshot_every": 1000, "recovery_ns": 4 * SE
 """As those of Raft. Recovery outlasts every bound."""
 
 
-def snapshot_every(dice: Dice) -> int:
+def snapshot_every(rng: Rng) -> int:
     """Often enough that followers fall behind the log, and never, so that nothing but the log counts."""
-    return dice.choice((5, 20, 1000))
+    return rng.choice((5, 20, 1000))
 
 
 SYSTEM: Final = System(
@@ -52,8 +52,8 @@ SYSTEM: Final = System(
             mutants=MUTANTS,
             settings=SETTINGS,
             ranges={
-                "election_max_ns": lambda dice: dice.choice((70, 85, 100)) * MS,
-                "sessions_max": lambda dice: dice.choice((1000, 1000, 1000, 4)),
+                "election_max_ns": lambda rng: rng.choice((70, 85, 100)) * MS,
+                "sessions_max": lambda rng: rng.choice((1000, 1000, 1000, 4)),
                 "snapshot_every": snapshot_every,
             },
         ),

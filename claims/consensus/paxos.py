@@ -21,7 +21,7 @@ from ...histories.trace import Note
 from ...impl.consensus.paxos.client import PaxosClient
 from ...impl.consensus.paxos.mutants import MUTANTS
 from ...impl.consensus.paxos.reference import Paxos
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.objects import OneValue
 from ..claim import Claim, Trials
 from ..parameters import client_timeout_ns, setting
@@ -36,31 +36,31 @@ SETTINGS: Final = {
 """Recovery outlasts every bound."""
 
 
-def back_off_ns(dice: Dice) -> int:
+def back_off_ns(rng: Rng) -> int:
     """The shorter it is, the more often proposers overtake each other."""
-    return dice.choice((1, 3, 10)) * MS
+    return rng.choice((1, 3, 10)) * MS
 
 
 RUSH_NS: Final = 20 * MS
 """How close together the clients make their first proposals."""
 
 
-def decree(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Clients propose values, all of them different, and ask what was chosen.
 
     There is one decision in a run, so the first proposals come at any moment of the storm, when faults act, and within
     `RUSH_NS`; or, in some runs, there are none in the storm. After the heal all proposals go to one node. At the end each
     node is asked. Nothing has to be answered: what is at risk without an answer, the antecedents of claims say.
     """
-    weights = {"propose": 1.0, "learn": dice.choice(RARELY_TO_OFTEN)}
-    proposer = dice.choice(stage.nodes)
-    opening_ns = stage.begin_ns + dice.below((stage.heal_ns - stage.begin_ns) * 3 // 4)
+    weights = {"propose": 1.0, "learn": rng.choice(RARELY_TO_OFTEN)}
+    proposer = rng.choice(stage.nodes)
+    opening_ns = stage.begin_ns + rng.below((stage.heal_ns - stage.begin_ns) * 3 // 4)
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        asked = [(opening_ns + dice.below(RUSH_NS), "propose", dice.choice(stage.nodes))]
-        times = spread(dice, stage.intensity, opening_ns, stage.heal_ns)
-        asked += [(at_ns, drawn(dice, weights), dice.choice(stage.nodes)) for at_ns in times]
-        late = spread(dice, 1, stage.heal_ns, stage.quiet_ns)
+        asked = [(opening_ns + rng.below(RUSH_NS), "propose", rng.choice(stage.nodes))]
+        times = spread(rng, stage.intensity, opening_ns, stage.heal_ns)
+        asked += [(at_ns, drawn(rng, weights), rng.choice(stage.nodes)) for at_ns in times]
+        late = spread(rng, 1, stage.heal_ns, stage.quiet_ns)
         asked += [(at_ns, "propose", proposer) for at_ns in late]
         for at_ns, action, node in asked:
             value = len(planned) + 1 if action == "propose" else None
@@ -68,9 +68,9 @@ def decree(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
     return [*planned, *final_reads(stage, (None,), "learn")]
 
 
-def duel(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def duel(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Two clients propose at two nodes, at the same time, and nothing else happens."""
-    rivals = dice.shuffled(stage.nodes)[:2]
+    rivals = rng.shuffled(stage.nodes)[:2]
     return [
         PlannedOperation(client=number, at_ns=stage.begin_ns, action="propose", argument=number + 1, node=node)
         for number, node in enumerate(rivals)

@@ -33,7 +33,7 @@ from ...impl.consensus.raft.as_written import CallingClient, DistributedKVStore
 from ...impl.consensus.raft.mutants import MASKS, MUTANTS
 from ...impl.consensus.raft.operator import RaftOperator
 from ...impl.consensus.raft.reference import Raft
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ...specs.objects.kv import KeyValue
 from ..claim import Claim, Trials
@@ -70,9 +70,9 @@ BEYOND: Final = frozenset({"rot", "clock-offset", "clock-step", "clock-strobe"})
 """What is durable is to stay as it is; and no node reads a wall clock, so that nothing could happen to it."""
 
 
-def election_max_ns(dice: Dice) -> int:
+def election_max_ns(rng: Rng) -> int:
     """With timeouts that lie close together several nodes stand for election at once, again and again."""
-    return dice.choice((70, 85, 100)) * MS
+    return rng.choice((70, 85, 100)) * MS
 
 
 SYSTEM: Final = System(
@@ -87,9 +87,9 @@ SYSTEM: Final = System(
             settings=SETTINGS,
             ranges={
                 "election_max_ns": election_max_ns,
-                "sessions_max": lambda dice: dice.choice((1000, 1000, 1000, 4)),
-                "snapshot_every": lambda dice: dice.choice((0, 0, 40, 20, 10, 5)),
-                "batch_max": lambda dice: dice.choice((64, 64, 64, 1)),
+                "sessions_max": lambda rng: rng.choice((1000, 1000, 1000, 4)),
+                "snapshot_every": lambda rng: rng.choice((0, 0, 40, 20, 10, 5)),
+                "batch_max": lambda rng: rng.choice((64, 64, 64, 1)),
             },
             operator=RaftOperator,
         ),

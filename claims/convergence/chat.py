@@ -22,7 +22,7 @@ from ...impl.convergence.chat.as_written import ChatNode as ChatNodeAsWritten
 from ...impl.convergence.chat.client import ChatClient
 from ...impl.convergence.chat.mutants import MUTANTS
 from ...impl.convergence.chat.reference import ChatNode
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...specs.maps.chat import MAP as CAUSAL_BROADCAST
 from ...specs.objects import AppendList
 from ..claim import Claim, Trials
@@ -37,20 +37,20 @@ RECOVERY_NS: Final = 4 * SECOND
 """From the heal to the quiet: longer than a message has time to be delivered, and than it takes to see that nothing moves."""
 
 
-def conversation(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def conversation(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """People at their nodes post messages, answer what they have read, and read.
 
     Every text is unique. A client stays with its node; at the end each node is read once.
     """
-    weights = {"send": 1.0, "read": 1.0, "reply": dice.choice(RARELY_TO_OFTEN)}
-    homes = dice.shuffled(stage.nodes)
+    weights = {"send": 1.0, "read": 1.0, "reply": rng.choice(RARELY_TO_OFTEN)}
+    homes = rng.shuffled(stage.nodes)
     soon_ns = stage.heal_ns + (stage.quiet_ns - stage.heal_ns) // 10
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
         home = homes[client % len(homes)]
-        times = spread(dice, stage.intensity, stage.begin_ns, stage.heal_ns)
-        asked = [(at_ns, drawn(dice, weights)) for at_ns in times]
-        asked += [(at_ns, "send") for at_ns in spread(dice, 1, stage.heal_ns, soon_ns)]
+        times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
+        asked = [(at_ns, drawn(rng, weights)) for at_ns in times]
+        asked += [(at_ns, "send") for at_ns in spread(rng, 1, stage.heal_ns, soon_ns)]
         for at_ns, action in asked:
             text = f"m{len(planned) + 1}" if action in POSTS else None
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=text, node=home))
@@ -75,8 +75,8 @@ SYSTEM: Final = System(
             mutants=MUTANTS,
             settings=SETTINGS,
             ranges={
-                "waiting_max": lambda dice: dice.choice((100, 100, 2)),
-                "batch_max": lambda dice: dice.choice((64, 64, 3)),
+                "waiting_max": lambda rng: rng.choice((100, 100, 2)),
+                "batch_max": lambda rng: rng.choice((64, 64, 3)),
             },
         ),
         "as-written": Variant(

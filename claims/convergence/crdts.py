@@ -26,7 +26,7 @@ from ...impl.convergence.crdts.client import ObjectClient
 from ...impl.convergence.crdts.lattices import DataType
 from ...impl.convergence.crdts.mutants import MUTANTS
 from ...impl.convergence.crdts.reference import Replica
-from ...impl.node import MS, Dice, Invocation
+from ...impl.node import MS, Invocation, Rng
 from ...specs.objects.register import Register
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS
@@ -43,43 +43,43 @@ BOUND_NS: Final = 5 * ANTI_ENTROPY_NS + 2 * DELAY_MAX_NS
 """By then each replica has asked each of the others, and has the answer."""
 
 
-def change(of: str, dice: Dice, number: int) -> Change:
+def change(of: str, rng: Rng, number: int) -> Change:
     """An update for that data type; the number is unique. There are few elements, keys and places, so that updates meet."""
-    action = dice.choice(("add", "add", "remove"))
+    action = rng.choice(("add", "add", "remove"))
     match of:
         case "g-counter":
             return "add", None, number
         case "pn-counter":
-            return "add", None, dice.choice((number, -number))
+            return "add", None, rng.choice((number, -number))
         case "g-set":
-            return "add", None, dice.choice("abcdefgh")
+            return "add", None, rng.choice("abcdefgh")
         case "2p-set" | "or-set":
-            return action, None, dice.choice("abcd")
+            return action, None, rng.choice("abcd")
         case "lww-register" | "mv-register":
             return "write", None, number
         case "lww-map" | "or-map":
-            return ("put", dice.choice("xy"), number) if action == "add" else ("remove", dice.choice("xy"), None)
-    return ("insert", dice.below(6), f"e{number}") if action == "add" else ("delete", dice.below(3), None)
+            return ("put", rng.choice("xy"), number) if action == "add" else ("remove", rng.choice("xy"), None)
+    return ("insert", rng.below(6), f"e{number}") if action == "add" else ("delete", rng.below(3), None)
 
 
 RUSH_NS: Final = 20 * MS
 """How close together the operations of a round are."""
 
 
-def rounds(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def rounds(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """The users of one object update or read it in rounds, all at about the same time, each at a replica of their own.
 
     The last round comes just before the heal. At the end each replica is read. One in six of the operations that a client may invoke is enough to
     show what there is to see; none has to complete, but the updates that every object needs are never left out.
     """
-    homes = dice.shuffled(stage.nodes)
+    homes = rng.shuffled(stage.nodes)
     last_ns = stage.heal_ns - RUSH_NS
-    moments = [*spread(dice, max(1, stage.intensity // 6), stage.begin_ns, last_ns), last_ns]
+    moments = [*spread(rng, max(1, stage.intensity // 6), stage.begin_ns, last_ns), last_ns]
     planned: list[PlannedOperation] = []
     for round_ns, client in ((at_ns, client) for at_ns in moments for client in range(stage.clients)):
-        update = change(stage.settings["type"], dice, len(planned) + 1)
-        action, key, argument = update if dice.below(5) else ("read", None, None)
-        at_ns, home = round_ns + dice.below(RUSH_NS), homes[client % len(homes)]
+        update = change(stage.settings["type"], rng, len(planned) + 1)
+        action, key, argument = update if rng.below(5) else ("read", None, None)
+        at_ns, home = round_ns + rng.below(RUSH_NS), homes[client % len(homes)]
         planned.append(
             PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument, node=home)
         )
@@ -101,7 +101,7 @@ SYSTEM: Final = System(
                 "retry_ns": 100 * MS,
                 "recovery_ns": BOUND_NS,
             },
-            ranges={"delivery": lambda dice: dice.choice(("state", "delta", "operation"))},
+            ranges={"delivery": lambda rng: rng.choice(("state", "delta", "operation"))},
             runs=30,
         ),
     },

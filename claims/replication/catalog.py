@@ -54,8 +54,8 @@ SYSTEM: Final = System(
             workloads={"shopping": Shopping(), "browsing": Shopping(roams=True, minimum={})},
             mutants=MUTANTS,
             ranges={
-                "snapshot_every": lambda dice: dice.choice((0, 20, 5)),
-                "max_staleness_ns": lambda dice: dice.choice((100, 300, 1000)) * MS,
+                "snapshot_every": lambda rng: rng.choice((0, 20, 5)),
+                "max_staleness_ns": lambda rng: rng.choice((100, 300, 1000)) * MS,
             },
         ),
         "as-written": _variant(

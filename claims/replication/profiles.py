@@ -20,7 +20,7 @@ from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import final_reads, operation, spread
 from ...histories.evidence import Evidence
 from ...histories.history import Header
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...impl.replication.profiles.as_written import STRATEGIES, User, UserDatabase, UserProfileSystem
 from ...impl.replication.profiles.client import ProfileClient
 from ...impl.replication.profiles.messages import Profile
@@ -44,7 +44,7 @@ SETTINGS: Final = {
     "retry_ns": 100 * MS,
     "recovery_ns": 4 * SECOND,
 }
-RANGES: Final = {"resolver": lambda dice: dice.choice(tuple(RESOLVERS))}
+RANGES: Final = {"resolver": lambda rng: rng.choice(tuple(RESOLVERS))}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,15 +66,15 @@ class Edits:
     rush_ns: int = 5 * MS
     minimum: Mapping[str, int] = field(default_factory=lambda: {"put": 2})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
-        homes = dice.shuffled(stage.nodes)
+        homes = rng.shuffled(stage.nodes)
         planned: list[PlannedOperation] = []
-        for round_ns in spread(dice, 1 + dice.below(self.rounds_max), stage.begin_ns, stage.heal_ns - self.rush_ns):
-            user, fields = dice.choice(self.users), dice.shuffled(self.fields)
+        for round_ns in spread(rng, 1 + rng.below(self.rounds_max), stage.begin_ns, stage.heal_ns - self.rush_ns):
+            user, fields = rng.choice(self.users), rng.shuffled(self.fields)
             for client in range(stage.clients):
                 key = f"{user}.{fields[client % len(fields)]}"
-                at_ns, node = round_ns + dice.below(self.rush_ns), homes[client % len(homes)]
+                at_ns, node = round_ns + rng.below(self.rush_ns), homes[client % len(homes)]
                 planned.append(operation(client, at_ns, "put", key, iter((len(planned) + 1,)), node))
         return [*planned, *final_reads(stage, [f"{user}.{name}" for user in self.users for name in self.fields])]
 

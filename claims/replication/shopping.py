@@ -9,7 +9,7 @@ from typing import Any, Final
 from ...harness.plan import PlannedOperation
 from ...harness.system import Stage
 from ...harness.workloads import RARELY_TO_OFTEN, drawn, places, spread
-from ...impl.node import Dice
+from ...impl.node import Rng
 
 WORDS: Final = ("Laptop", "Mouse", "Phone")
 UNKNOWN: Final = "p0"
@@ -38,43 +38,43 @@ class Shopping:
     after_heal: int = 1
     minimum: Mapping[str, int] = field(default_factory=lambda: {"add": 1, "get": 2})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
-        weights = {action: dice.choice(RARELY_TO_OFTEN) for action in self.actions} | ALWAYS
+        weights = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions} | ALWAYS
         soon_ns = stage.heal_ns + (stage.quiet_ns - stage.heal_ns) // 10
         planned: list[PlannedOperation] = []
 
         def plan(client: int, at_ns: int, action: str, node: str) -> None:
-            key, argument = self._subject(action, len(planned) + 1, stage, dice)
+            key, argument = self._subject(action, len(planned) + 1, stage, rng)
             planned.append(
                 PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument, node=node)
             )
 
         for client in range(stage.clients):
-            place = places(stage, dice)
-            for at_ns in spread(dice, 1 + stage.intensity // 2, stage.begin_ns, stage.heal_ns):
-                action, node = drawn(dice, weights), "" if self.roams else place()
+            place = places(stage, rng)
+            for at_ns in spread(rng, 1 + stage.intensity // 2, stage.begin_ns, stage.heal_ns):
+                action, node = drawn(rng, weights), "" if self.roams else place()
                 if action == "search" and not self.roams:
-                    node = node or dice.choice(stage.nodes)
+                    node = node or rng.choice(stage.nodes)
                     plan(client, at_ns, "get", node)
                 plan(client, at_ns, action, node)
-            for at_ns in spread(dice, self.after_heal, stage.heal_ns, soon_ns):
+            for at_ns in spread(rng, self.after_heal, stage.heal_ns, soon_ns):
                 plan(client, at_ns, "add", "")
                 plan(client, at_ns, "update", "")
         return planned
 
     @staticmethod
-    def _subject(action: str, number: int, stage: Stage, dice: Dice) -> tuple[str, Any]:
+    def _subject(action: str, number: int, stage: Stage, rng: Rng) -> tuple[str, Any]:
         """What an operation is about; only the last product is ever removed."""
-        word = dice.choice(WORDS)
+        word = rng.choice(WORDS)
         match action:
             case "add":
-                return dice.choice(("p1", "p2", "p3")), (word, 100 * number, number)
+                return rng.choice(("p1", "p2", "p3")), (word, 100 * number, number)
             case "update":
-                return dice.choice((UNKNOWN, "p1", "p2", "p3")), (dice.choice((None, word)), None, number)
+                return rng.choice((UNKNOWN, "p1", "p2", "p3")), (rng.choice((None, word)), None, number)
             case "remove":
                 return "p3", None
             case "search":
                 return word.lower(), None
         staleness_ns = stage.settings.get("max_staleness_ns")
-        return dice.choice((UNKNOWN, "p1", "p1", "p2", "p3")), dice.choice((None, staleness_ns))
+        return rng.choice((UNKNOWN, "p1", "p1", "p2", "p3")), rng.choice((None, staleness_ns))

@@ -15,7 +15,7 @@ from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import drawn, spread
 from ...histories.evidence import Evidence
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...impl.sharding.cache.as_written import CacheShard, DistributedCache, hash_func
 from ...impl.sharding.cache.client import CacheClient
 from ...impl.sharding.cache.mutants import MUTANTS
@@ -43,19 +43,19 @@ class Lookups:
     keys: str = "abcdef"
     minimum: Mapping[str, int] = field(default_factory=lambda: {"get": 2, "set": 2})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
-        weights = {"set": 2.0, "get": 2.0} | {action: dice.choice((0.0, 0.3, 1.0)) for action in self.actions}
+        weights = {"set": 2.0, "get": 2.0} | {action: rng.choice((0.0, 0.3, 1.0)) for action in self.actions}
         values = iter(range(1, 1_000_000))
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            times = spread(dice, stage.intensity // 2, stage.begin_ns, stage.heal_ns)
-            asked = [(at_ns, drawn(dice, weights), dice.choice(self.keys)) for at_ns in times]
-            later = spread(dice, 4, (stage.heal_ns + stage.quiet_ns) // 2, stage.quiet_ns)
+            times = spread(rng, stage.intensity // 2, stage.begin_ns, stage.heal_ns)
+            asked = [(at_ns, drawn(rng, weights), rng.choice(self.keys)) for at_ns in times]
+            later = spread(rng, 4, (stage.heal_ns + stage.quiet_ns) // 2, stage.quiet_ns)
             asked += zip(later, ("set", "get", "get", "get"), [self.keys[client % 2]] * 4, strict=True)
             for at_ns, action, key in asked:
                 if action == "resize":
-                    planned.append(PlannedOperation(client, at_ns, action, argument=1 + dice.below(len(stage.nodes))))
+                    planned.append(PlannedOperation(client, at_ns, action, argument=1 + rng.below(len(stage.nodes))))
                 else:
                     value = next(values) if action == "set" else None
                     planned.append(PlannedOperation(client, at_ns, action, key, value))
@@ -70,9 +70,9 @@ SETTINGS: Final = {
     "retry_ns": 100 * MS,
 }
 RANGES: Final = {
-    "capacity": lambda dice: dice.choice((2, 3, 6)),
-    "shards": lambda dice: dice.choice((1, 2, 3)),
-    "ttl_ns": lambda dice: dice.choice((5 * SECOND, SECOND, 200 * MS)),
+    "capacity": lambda rng: rng.choice((2, 3, 6)),
+    "shards": lambda rng: rng.choice((1, 2, 3)),
+    "ttl_ns": lambda rng: rng.choice((5 * SECOND, SECOND, 200 * MS)),
 }
 
 _variant: Final = partial(Variant, settings=SETTINGS, ranges=RANGES, runs=40)

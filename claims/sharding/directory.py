@@ -14,7 +14,7 @@ from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import Usage, drawn, spread
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
-from ...impl.node import MS, Dice, Invocation
+from ...impl.node import MS, Invocation, Rng
 from ...impl.sharding.directory.client import DirectoryClient
 from ...impl.sharding.directory.mutants import MUTANTS
 from ...impl.sharding.directory.reference import DirectoryNode
@@ -24,19 +24,19 @@ from ..parameters import LOG_SETTINGS, USUAL_FAULTS
 from .risks import arrivals, isolated, requests_beside_a_crash
 
 
-def travellers(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def travellers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Clients get and put the keys of a few nodes, and move them to others; in the end they get each.
 
     Every value is unique.
     """
-    weights = {"get": 1.0, "put": 1.0, "move": dice.choice((0.05, 0.2, 1.0))}
-    keys = dice.shuffled(range(1, len(stage.nodes) + 1))[:3]
+    weights = {"get": 1.0, "put": 1.0, "move": rng.choice((0.05, 0.2, 1.0))}
+    keys = rng.shuffled(range(1, len(stage.nodes) + 1))[:3]
     values = iter(range(1, 1_000_000))
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        for at_ns in spread(dice, stage.intensity, stage.begin_ns, stage.heal_ns):
-            action, key = drawn(dice, weights), dice.choice(keys)
-            argument = {"get": None, "put": next(values), "move": dice.choice(stage.nodes)}[action]
+        for at_ns in spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns):
+            action, key = drawn(rng, weights), rng.choice(keys)
+            argument = {"get": None, "put": next(values), "move": rng.choice(stage.nodes)}[action]
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument))
     return [
         *planned,

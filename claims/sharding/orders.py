@@ -17,7 +17,7 @@ from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import drawn, spread
 from ...histories.event import Kind
-from ...impl.node import MS, SECOND, Dice, Invocation
+from ...impl.node import MS, SECOND, Invocation, Rng
 from ...impl.sharding.orders.as_written import OrderShard, OrderShardingSystem
 from ...impl.sharding.orders.client import OrderClient
 from ...impl.sharding.orders.mutants import MUTANTS
@@ -49,41 +49,41 @@ class Customers:
     users_max: int = 5
     minimum: Mapping[str, int] = field(default_factory=lambda: {"create": 2, "list": 1})
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
-        users = self._users(stage, dice)
-        asked = (*users, *users[:1] * dice.choice((0, 2 * len(users))))
-        weights = {"create": 2.0, "list": 1.0} | {action: dice.choice((0.5, 1.0, 2.0)) for action in self.actions}
+        users = self._users(stage, rng)
+        asked = (*users, *users[:1] * rng.choice((0, 2 * len(users))))
+        weights = {"create": 2.0, "list": 1.0} | {action: rng.choice((0.5, 1.0, 2.0)) for action in self.actions}
         orders: list[tuple[int, str]] = []
 
         def drawn_for(action: str) -> tuple[int | None, Any]:
             """A key and an argument."""
-            user = dice.choice(asked)
+            user = rng.choice(asked)
             match action:
                 case "create":
                     orders.append((user, f"o{len(orders) + 1}"))
                     return user, (orders[-1][1], len(orders))
                 case "get":
-                    owner, order = dice.choice(orders or [(user, "o1")])
-                    return dice.choice((owner, owner, user)), order
+                    owner, order = rng.choice(orders or [(user, "o1")])
+                    return rng.choice((owner, owner, user)), order
                 case "list":
                     return user, None
-            ends = sorted((user, dice.choice(users)))
-            return None, (*ends, dice.choice(stage.nodes)) if action == "move" else tuple(ends)
+            ends = sorted((user, rng.choice(users)))
+            return None, (*ends, rng.choice(stage.nodes)) if action == "move" else tuple(ends)
 
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
-            times = spread(dice, stage.intensity, stage.begin_ns, stage.heal_ns)
-            for at_ns in (*times, *spread(dice, 1, stage.heal_ns, stage.quiet_ns)):
-                action = drawn(dice, weights)
+            times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
+            for at_ns in (*times, *spread(rng, 1, stage.heal_ns, stage.quiet_ns)):
+                action = drawn(rng, weights)
                 key, argument = drawn_for(action)
                 planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument))
         return [*planned, *self._final_reads(stage, users)]
 
-    def _users(self, stage: Stage, dice: Dice) -> list[int]:
+    def _users(self, stage: Stage, rng: Rng) -> list[int]:
         size = stage.settings["span_size"]
         ends = [user for place in range(len(stage.nodes)) for user in (size * place + 1, size * (place + 1))]
-        return dice.shuffled(ends)[: 2 + dice.below(self.users_max - 1)]
+        return rng.shuffled(ends)[: 2 + rng.below(self.users_max - 1)]
 
     @staticmethod
     def _final_reads(stage: Stage, users: Sequence[int]) -> list[PlannedOperation]:

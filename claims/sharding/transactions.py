@@ -14,7 +14,7 @@ from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Stage, System, Variant
 from ...harness.workloads import Usage, places, spread
 from ...histories.evidence import Evidence
-from ...impl.node import MS, Dice
+from ...impl.node import MS, Rng
 from ...impl.sharding.transactions.client import TransactionClient
 from ...impl.sharding.transactions.mutants import MUTANTS
 from ...impl.sharding.transactions.reference import TransactionNode
@@ -27,20 +27,20 @@ from .checkers.commitment import CommitsIfAllAgree, CommitsUnanimously, DecidesA
 from .risks import crashes_amid_votes, refusals
 
 
-def transactions(stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+def transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Clients read and write several keys at once, most of which live on different shards.
 
     Every value that is written is unique.
     """
-    keys = range(len(stage.nodes) + dice.below(10 - len(stage.nodes)))
+    keys = range(len(stage.nodes) + rng.below(10 - len(stage.nodes)))
     values = iter(range(1, 1_000_000))
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        place = places(stage, dice)
-        times = spread(dice, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
-        for at_ns in (*times, *spread(dice, 1, stage.heal_ns, stage.quiet_ns)):
-            touched = dice.shuffled(keys)[: 1 + dice.below(4)]
-            steps = tuple(("w", key, next(values)) if dice.below(2) else ("r", key, None) for key in touched)
+        place = places(stage, rng)
+        times = spread(rng, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
+        for at_ns in (*times, *spread(rng, 1, stage.heal_ns, stage.quiet_ns)):
+            touched = rng.shuffled(keys)[: 1 + rng.below(4)]
+            steps = tuple(("w", key, next(values)) if rng.below(2) else ("r", key, None) for key in touched)
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action="txn", argument=steps, node=place()))
     return planned
 

@@ -27,7 +27,7 @@ from upheld.checkers.invariants import UniqueIds
 from upheld.harness.plan import PlannedOperation
 from upheld.harness.system import Stage
 from upheld.harness.workloads import spread
-from upheld.impl.node import Dice
+from upheld.impl.node import Rng
 
 
 class Draw(Request, frozen=True):
@@ -82,12 +82,12 @@ class Queue:
 
     minimum: Mapping[str, int] = field(default_factory=dict)
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """All operations of a run."""
         return [
             PlannedOperation(client=client, at_ns=at_ns, action="generate")
             for client in range(stage.clients)
-            for at_ns in (*spread(dice, stage.intensity, stage.begin_ns, stage.heal_ns), stage.final_ns)
+            for at_ns in (*spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns), stage.final_ns)
         ]
 
 

@@ -22,7 +22,7 @@ import msgspec
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.values import to_json
-from ..fences.garbage import collector_paused
+from ..guards.garbage import collector_paused
 from ..modules import import_origin
 from ..plan import Plan, parse_plan, write_plan
 from ..simulator.run import Run, run_plan

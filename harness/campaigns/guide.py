@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from ..faults.aiming import Moment
 from ..plan import Fault
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from .course import Course
 from .variation import Variation
 
@@ -67,7 +67,7 @@ class Guide:
         return {seed: self._variation(seed) for place, seed in enumerate(seeds, 1) if self._prefixes and place % fresh}
 
     def _variation(self, seed: int) -> Variation:
-        draw = Luck(stream(seed, "guide"))
+        draw = SeededRng(stream(seed, "guide"))
         step = draw.weighted({step: self._worth_of_step(step) for step in self._prefixes})
         prefixes = self._prefixes[step]
         state = draw.weighted({state: self._worth_of_state(state, prefix) for state, prefix in prefixes.items()})

@@ -45,7 +45,7 @@ class Options:
         mutants: what to break, by the names of mutants of that variant.
         workload, faults, nodes: in place of those that the claims name.
         beyond_budget: whether faults may go beyond what the system declares to survive.
-        fences: `strict`, or `virtual` for code that has clocks and dice of its own (`harness.fences`).
+        fences: `strict`, or `virtual` for code that has clocks and dice of its own (`harness.guards`).
         runs: how many; None takes the numbers of each variant.
         seed: the first of every run group.
         engine: does the work, and is stopped in the end.

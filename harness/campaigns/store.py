@@ -19,9 +19,9 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from ...histories.codecs import jsonl, trace
 from ...histories.errors import UsageError
 from ...histories.event import Event, Kind, Process
+from ...histories.formats import jsonl, trace
 from ...histories.history import HistoryBuilder
 from ..plan import Plan, read_plan, write_plan
 from ..simulator.run import Run, header_of

@@ -8,7 +8,7 @@ from msgspec.structs import fields, replace
 from ..faults.aiming import Moment, aimed_faults
 from ..faults.storm import Storm
 from ..plan import Fault
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 
 
 class Variation(msgspec.Struct, frozen=True, kw_only=True):
@@ -28,7 +28,7 @@ class Variation(msgspec.Struct, frozen=True, kw_only=True):
 
     def faults(self, storm: Storm) -> tuple[Fault, ...]:
         """Those of the plan. Mostly the old ones end at the moment, so that they do not hide what the new ones do."""
-        storm.draw = Luck(stream(self.luck, "variation"))
+        storm.draw = SeededRng(stream(self.luck, "variation"))
         kept = self.kept if storm.draw.happens(1, 4) else [(at_ns, self._ended(at_ns, old)) for at_ns, old in self.kept]
         for began_ns, fault in kept:
             may_be_later = fault.on is not None and began_ns == self.moment.at_ns  # a new fault may come before it

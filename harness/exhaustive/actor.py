@@ -15,7 +15,7 @@ from ...histories.trace import Note
 from ...histories.values import freeze
 from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
 from ..plan import Plan
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from ..simulator.kernel import place_of
 from ..simulator.messages import require_immutable
 from ..system import Variant
@@ -117,8 +117,8 @@ class Actor(ABC):
         self._lives += 1
         self._code, self._timers, self._out = None, {}, RecordingOutbox()
         self.clock = TimerClock((self._lives - 1) * LIFE_NS)
-        dice = Luck(stream(self._plan.seed, "dice", f"{self.name}/{self._lives}"))
-        context = Context(self.address, self._plan.node_ids, self.clock, dice, settings=self._plan.settings, **more)
+        rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._lives}"))
+        context = Context(self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **more)
         try:
             self._code = factory(context)
         except Exception as error:  # noqa: BLE001  # whatever a factory raises is a finding

@@ -11,7 +11,7 @@ from ...histories.event import Event
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import Note, Trace
-from ..fences import fenced
+from ..guards import fenced
 from ..plan import Plan
 from ..simulator.run import Run, digest_of, header_of
 from ..system import System, Variant

@@ -21,8 +21,8 @@ from typing import Final, TypeAlias
 
 from ...checkers.verdict import Judge
 from ...histories.errors import UsageError
-from ..fences import fenced
-from ..fences.garbage import collector_paused
+from ..guards import fenced
+from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
 from .covering import ANYBODY, Covering, Means, Uncovered

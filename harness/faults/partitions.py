@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ...impl.node import MS
 from ..plan import LEADER, Fault
-from ..randomness import Luck
+from ..randomness import SeededRng
 from .kind import FaultKind
 from .storm import Storm, in_order
 
@@ -38,20 +38,20 @@ class Shape(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     does: str
-    cuts: Callable[[Luck, Sequence[str]], Cut]
+    cuts: Callable[[SeededRng, Sequence[str]], Cut]
     least: int = 2
     weight: int = 1
 
 
-def _one_node(_: Luck, nodes: Sequence[str]) -> Cut:
+def _one_node(_: SeededRng, nodes: Sequence[str]) -> Cut:
     return _two_sides(nodes, 1)
 
 
-def _halves(_: Luck, nodes: Sequence[str]) -> Cut:
+def _halves(_: SeededRng, nodes: Sequence[str]) -> Cut:
     return _two_sides(nodes, len(nodes) // 2)
 
 
-def _minority(draw: Luck, nodes: Sequence[str]) -> Cut:
+def _minority(draw: SeededRng, nodes: Sequence[str]) -> Cut:
     return _two_sides(nodes, draw.between(1, (len(nodes) - 1) // 2))
 
 
@@ -59,18 +59,18 @@ def _two_sides(nodes: Sequence[str], size: int) -> Cut:
     return Cut(sides=(in_order(nodes[:size]), in_order(nodes[size:])))
 
 
-def _leader(_: Luck, __: Sequence[str]) -> Cut:
+def _leader(_: SeededRng, __: Sequence[str]) -> Cut:
     return Cut(sides=((LEADER,),))
 
 
-def _bridge(_: Luck, nodes: Sequence[str]) -> Cut:
+def _bridge(_: SeededRng, nodes: Sequence[str]) -> Cut:
     """The first node is the bridge."""
     half = len(nodes) // 2
     one, other = nodes[1 : half + 1], nodes[half + 1 :]
     return Cut(links=tuple(link for here in one for there in other for link in (f"{here}>{there}", f"{there}>{here}")))
 
 
-def _ring(_: Luck, nodes: Sequence[str]) -> Cut:
+def _ring(_: SeededRng, nodes: Sequence[str]) -> Cut:
     """On a ring each node talks with its neighbours at either hand, as many as it takes to be a majority with them.
 
     Three nodes would all see each other that way, so each of them hears from its neighbour at one hand only.
@@ -87,7 +87,7 @@ def _ring(_: Luck, nodes: Sequence[str]) -> Cut:
     )
 
 
-def _random(draw: Luck, nodes: Sequence[str]) -> Cut:
+def _random(draw: SeededRng, nodes: Sequence[str]) -> Cut:
     """Each link, in each direction, for itself: from one in eight to seven in eight of them, and never none."""
     links = [f"{sender}>{receiver}" for sender, receiver in permutations(nodes, 2)]
     chance = draw.between(1, 7)
@@ -152,7 +152,7 @@ def _draw(storm: Storm) -> list[Fault]:
     return [replace(fault, at_ns=storm.begin_ns())]
 
 
-def with_clients(draw: Luck, cut: Cut, nodes: Sequence[str], clients: Sequence[str]) -> Cut:
+def with_clients(draw: SeededRng, cut: Cut, nodes: Sequence[str], clients: Sequence[str]) -> Cut:
     """Each client on a side of its own choice; where there are no sides, it stands where some node does."""
     if not cut.links:
         both = [list(side) for side in (*cut.sides, ())][:2]

@@ -12,7 +12,7 @@ import msgspec
 
 from ...impl.node import MS
 from ..plan import LEADER, Fault, Occurrence
-from ..randomness import Luck
+from ..randomness import SeededRng
 
 EFFECTS: Final = ("store", "sync", "send", "message", "timer", "set_timer")
 NOTES: Final[Mapping[str, int]] = {
@@ -75,7 +75,7 @@ class Storm:
 
     def __init__(
         self,
-        draw: Luck,
+        draw: SeededRng,
         kinds: Sequence[str],
         bounds: Bounds,
         *,

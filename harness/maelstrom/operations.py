@@ -9,7 +9,7 @@ from itertools import count
 from typing import Any
 
 from ...impl.node import Invocation
-from ..randomness import Luck
+from ..randomness import SeededRng
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,7 +24,7 @@ class KeyLimits:
 class KeyPool:
     """The keys that are in use."""
 
-    def __init__(self, limits: KeyLimits, draw: Luck) -> None:
+    def __init__(self, limits: KeyLimits, draw: SeededRng) -> None:
         self.limits, self.draw = limits, draw
         self.keys = list(range(limits.count))
         self._written: Counter[int] = Counter()

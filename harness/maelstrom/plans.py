@@ -15,7 +15,7 @@ from ...impl.node import MS, SECOND, Invocation
 from ..faults.partitions import SHAPES
 from ..faults.storm import in_order
 from ..plan import Delay, Fault, Link, Phases, Plan, PlannedOperation, Program
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from .operations import KeyLimits, KeyPool
 from .services import SERVICES
 from .topologies import TOPOLOGIES
@@ -94,13 +94,13 @@ class Setup:
         }:  # or clients would still wait for the old process while the new one lives
             timeout_ns = min(timeout_ns, self._half_ns)
         timeout_ns = self.timeout_ns or max(timeout_ns, 10 * self.latency_ns)
-        draw = Luck(stream(seed, "operations"))
+        draw = SeededRng(stream(seed, "operations"))
         asked = list(zip(self._times(draw), workload.asks(KeyPool(self.keys, draw)), strict=False))
         operations = [_planned(draw.below(clients), at_ns, each, nodes) for at_ns, each in asked]
         last = workload.final([each for _, each in asked]) if workload.final else []
         final_ns = self.limit_ns + (self.recovery_ns if last else 0)
         operations += [_planned(client, final_ns + MS, each, nodes) for client in range(self.nodes) for each in last]
-        faults = [fault for name in self.nemeses for fault in self._faults(name, nodes, Luck(stream(seed, name)))]
+        faults = [fault for name in self.nemeses for fault in self._faults(name, nodes, SeededRng(stream(seed, name)))]
         return replace(
             plan,
             client_timeout_ns=timeout_ns,
@@ -116,7 +116,7 @@ class Setup:
         """Half of the interval: the least that a fault lasts, and the calm before it."""
         return max(1, min(self.interval_ns, self.limit_ns // 3) // 2)
 
-    def _times(self, draw: Luck) -> Iterator[int]:
+    def _times(self, draw: SeededRng) -> Iterator[int]:
         at_ns = 0
         while (
             self.rate
@@ -124,7 +124,7 @@ class Setup:
         ):
             yield at_ns
 
-    def _faults(self, nemesis: str, nodes: Sequence[str], draw: Luck) -> Iterator[Fault]:
+    def _faults(self, nemesis: str, nodes: Sequence[str], draw: SeededRng) -> Iterator[Fault]:
         """Calm and a fault in turn, each for about the interval; however short the run is, it has one."""
         if nemesis not in NEMESES:
             raise no_such("nemesis", nemesis, NEMESES)

@@ -31,7 +31,7 @@ class Answering(ABC):
     knows: ClassVar[tuple[str, ...]] = ("read", "write", "cas")
 
     def __init__(self, context: Context) -> None:
-        self.dice = context.dice
+        self.rng = context.rng
 
     def on_start(self, out: Outbox, /) -> None:  # noqa: B027  # a node has it
         """Nothing."""
@@ -83,7 +83,7 @@ class SeqKv(Answering):
         """From some state that the sender may see; from the newest, where it would write."""
         versions = self._versions.setdefault(key, [(0, MISSING)])
         oldest = max(self._seen.get(sender, 0), self._newest - self.kept + 1)
-        state = oldest + self.dice.below(self._newest - oldest + 1)
+        state = oldest + self.rng.below(self._newest - oldest + 1)
         reply, written = _applied(request, versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1])
         if written is not MISSING:
             reply, written = _applied(request, versions[-1][1])
@@ -112,7 +112,7 @@ class LwwKv(Answering):
     def answer(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # all are alike to it
         """From one of the two."""
         replicas = self._replicas.setdefault(key, [(0, MISSING)] * 2)
-        teacher, learner, asked = (self.dice.below(2) for _ in range(3))
+        teacher, learner, asked = (self.rng.below(2) for _ in range(3))
         replicas[learner] = max(replicas[learner], replicas[teacher], key=itemgetter(0))
         reply, written = _applied(request, replicas[asked][1])
         if written is not MISSING:

@@ -14,7 +14,7 @@ import msgspec
 
 from ...histories.errors import UsageError
 from ...impl.node import SECOND, Context, NodeId
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from ..system import Variant
 from .gateway import Gateway
 from .node_file import NodeFile
@@ -119,9 +119,9 @@ class NodeProcess:
             raise msgspec.ValidationError("its body has no `type`")
         if self._gateway is None:
             init = msgspec.convert(told.body, _Init)
-            self._id, dice = init.node_id, Luck(stream(self.seed, "dice", init.node_id))
+            self._id, rng = init.node_id, SeededRng(stream(self.seed, "dice", init.node_id))
             self._emit(told.src, {"type": "init_ok", "in_reply_to": init.msg_id})
-            context = Context(self._id, init.node_ids, self, dice, settings=self.variant.settings)
+            context = Context(self._id, init.node_ids, self, rng, settings=self.variant.settings)
             disk = NodeFile(self.folder and self.folder / f"{Path(self._id).name}.disk")
             self._gateway = Gateway(self.variant, context, disk, self._emit, self.timeout_ns)
         elif told.src != self._id:

@@ -82,7 +82,7 @@ class Programs:
         )
         self.starts += 1
         launch = Launch(
-            command=self._command, folder=folder, log=self._files[context.id], seed=context.dice.below(2**53)
+            command=self._command, folder=folder, log=self._files[context.id], seed=context.rng.below(2**53)
         )
         return ProgramNode(context, governor, launch, self._greetings(context))
 

@@ -17,7 +17,7 @@ from ...checkers.verdict import Upheld, Verdict
 from ...histories.errors import UsageError, no_such
 from ...histories.history import Header
 from ...histories.open_operation import describe
-from ...impl.node import Dice
+from ...impl.node import Rng
 from ...specs.model import Call, Model, model_name
 from ...specs.objects import MODELS
 from ..modules import model_of
@@ -113,7 +113,7 @@ class ServerCluster:
         faults: str | Sequence[Fault] = "",
         interval: float = 4.0,
         actions: Collection[str] | None = None,
-        draw: Callable[[Dice, int], Call] | None = None,
+        draw: Callable[[Rng, int], Call] | None = None,
         clients: int | None = None,
         rate: float = 100.0,
         timeout: float = 1.0,

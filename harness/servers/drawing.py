@@ -14,12 +14,12 @@ from msgspec.structs import replace
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
 from ...histories.open_operation import told
-from ...impl.node import MS, SECOND, Dice
+from ...impl.node import MS, SECOND, Rng
 from ...specs.model import Call, acknowledgements, is_pure, model_name
 from ..faults import FAULTS, PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from ..threads.plan import KEYED, final_reads, of_action
 from ..threads.subject import Subject
 from .faults import ACTIONS
@@ -57,58 +57,58 @@ def fault_names(faults: str) -> dict[str, bool]:
 
 def draw_faults(plan: Plan, names: Sequence[str], interval_ns: int, *, has_leader: bool) -> Iterator[Fault]:
     """One in each interval until the plan heals, for more than half of it; intervals shrink until each name has one."""
-    dice = Luck(stream(plan.seed, "faults"))
+    rng = SeededRng(stream(plan.seed, "faults"))
     many = max(len(names), plan.phases.heal_ns // interval_ns) if names else 0
     turns: list[str] = []
     for number in range(many):
-        turns = turns or dice.shuffled(names)
+        turns = turns or rng.shuffled(names)
         percent_ns = plan.phases.heal_ns // many // 100
         yield replace(
-            _fault(turns.pop(), dice, plan.node_ids, has_leader=has_leader),
-            at_ns=percent_ns * (100 * number + dice.between(20, 30)),
-            undo_after_ns=percent_ns * dice.between(50, 65),
+            _fault(turns.pop(), rng, plan.node_ids, has_leader=has_leader),
+            at_ns=percent_ns * (100 * number + rng.between(20, 30)),
+            undo_after_ns=percent_ns * rng.between(50, 65),
         )
 
 
-def _fault(name: str, dice: Luck, nodes: Sequence[str], *, has_leader: bool) -> Fault:
+def _fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: bool) -> Fault:
     fault = NAMED[name]
-    one = LEADER if has_leader and dice.happens(2, 3) else dice.choice(nodes)
+    one = LEADER if has_leader and rng.happens(2, 3) else rng.choice(nodes)
     match name:
         case "stop-all" | "power-loss":
             return fault
         case "one-way":
-            mute = dice.happens(1, 2) or one == LEADER or len(nodes) == 1
+            mute = rng.happens(1, 2) or one == LEADER or len(nodes) == 1
             return replace(fault, sides=((one,) if mute else tuple(other for other in nodes if other != one),))
         case "partition" | "hold" | "slow":
-            shape = dice.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(nodes)})
-            cut = shape.cuts(dice, dice.shuffled(nodes))
+            shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(nodes)})
+            cut = shape.cuts(rng, rng.shuffled(nodes))
             sides = ((one,),) if cut.sides == ((LEADER,),) else cut.sides
-            late_ns = dice.logarithmic(50, 500) * MS if name == "slow" else 0
+            late_ns = rng.logarithmic(50, 500) * MS if name == "slow" else 0
             return replace(fault, sides=sides, cut=cut.links, amount_ns=late_ns)
         case "delay":
-            fault = replace(fault, rate=1.0, amount_ns=dice.logarithmic(50, 1_000) * MS)
+            fault = replace(fault, rate=1.0, amount_ns=rng.logarithmic(50, 1_000) * MS)
         case "loss":
-            fault = replace(fault, rate=dice.rate("0.1", "0.4"))
+            fault = replace(fault, rate=rng.rate("0.1", "0.4"))
         case "clock-offset" | "clock-step":
-            fault = replace(fault, amount_ns=dice.choice((1, -1)) * dice.logarithmic(1, 300) * SECOND)
+            fault = replace(fault, amount_ns=rng.choice((1, -1)) * rng.logarithmic(1, 300) * SECOND)
     return replace(fault, nodes=(one,))
 
 
 def draw_operations(
-    plan: Plan, used: Subject, draw: Callable[[Dice, int], Call] | None, *, clients: int, rate: float
+    plan: Plan, used: Subject, draw: Callable[[Rng, int], Call] | None, *, clients: int, rate: float
 ) -> Iterator[PlannedOperation]:
     """So many a second until the plan heals, each client with a node of its own; then the final reads, at every node.
 
     Raises:
         UsageError: the model takes no such operations.
     """
-    dice, nodes = Luck(stream(plan.seed, "operations")), plan.node_ids
+    rng, nodes = SeededRng(stream(plan.seed, "operations")), plan.node_ids
     draw = draw or _reads_and_writes(used)
     many = max(1, round(rate * plan.phases.heal_ns / SECOND))
-    calls = [draw(dice, number) for number in range(1, many + 1)]
-    for call, at_ns in zip(calls, sorted(dice.below(plan.phases.heal_ns) for _ in calls), strict=True):
-        client = dice.below(clients)
-        node = nodes[client % len(nodes)] if clients >= len(nodes) else dice.choice(nodes)
+    calls = [draw(rng, number) for number in range(1, many + 1)]
+    for call, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
+        client = rng.below(clients)
+        node = nodes[client % len(nodes)] if clients >= len(nodes) else rng.choice(nodes)
         key, argument = told(call.key), told(call.argument)
         if problem := _problem(used, Call(call.action, key, argument)):
             raise UsageError(f"operations of {model_name(used.model)} cannot be drawn so: {problem}. Give `draw`")
@@ -118,7 +118,7 @@ def draw_operations(
     reader = Subject(make=used.make, model=used.model, actions=answering, perform=used.perform)
     for read in final_reads(reader, tuple(dict.fromkeys(told(call.key) for call in calls)), writes + 1):
         everywhere = is_pure(used.model, Call(read.action, read.key), 1)
-        for number in range(len(nodes)) if everywhere else [dice.below(len(nodes))]:
+        for number in range(len(nodes)) if everywhere else [rng.below(len(nodes))]:
             yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, node=nodes[number])
 
 
@@ -130,17 +130,17 @@ def _problem(used: Subject, call: Call) -> str:
     return ""
 
 
-def _reads_and_writes(used: Subject) -> Callable[[Dice, int], Call]:
+def _reads_and_writes(used: Subject) -> Callable[[Rng, int], Call]:
     """As many of the ones as of the others; no value is written to a key twice."""
     writes = [action for action in used.actions if action in acknowledgements(used.model)]
     reads = [action for action in used.actions if action not in writes]
     written: Counter[str | None] = Counter()
 
-    def draw(dice: Dice, number: int) -> Call:
-        action = dice.choice(dice.choice([actions for actions in (writes, reads) if actions]))
-        key = f"k{number // OPERATIONS_OF_A_KEY + dice.below(KEYS_AT_ONCE)}" if KEYED & used.model.actions else None
+    def draw(rng: Rng, number: int) -> Call:
+        action = rng.choice(rng.choice([actions for actions in (writes, reads) if actions]))
+        key = f"k{number // OPERATIONS_OF_A_KEY + rng.below(KEYS_AT_ONCE)}" if KEYED & used.model.actions else None
         if action in OF_AN_ELEMENT:
-            return Call(action, key, max(1, written[key] - dice.below(10)))
+            return Call(action, key, max(1, written[key] - rng.below(10)))
         written[key] += action in writes
         return Call(action, key, of_action(used, action, 0, key, written[key]).argument)
 

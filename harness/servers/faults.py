@@ -18,7 +18,7 @@ from ...histories.errors import UsageError, no_such
 from ...impl.node import SECOND
 from ..faults import FAULTS
 from ..plan import LEADER, Fault
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from ..simulator.rules import PartitionRule
 from .clocks import libfaketime
 from .disks import why_no_lazyfs
@@ -160,13 +160,13 @@ def _partition(world: ServerWorld, fault: Fault) -> Ending:
 
 
 def _delay(world: ServerWorld, fault: Fault) -> Ending:
-    dice, fired = Luck(stream(fault.at_ns or 0, "delay")), False
+    rng, fired = SeededRng(stream(fault.at_ns or 0, "delay")), False
 
     async def detain(_: bytes, sent: float) -> None:
         nonlocal fired
-        if fault.amount_ns > 0 and dice.random() < fault.rate:
+        if fault.amount_ns > 0 and rng.random() < fault.rate:
             fired = True
-            await _late(sent, dice.between(1, fault.amount_ns))
+            await _late(sent, rng.between(1, fault.amount_ns))
 
     undo = world.network.proxy.obstruct(Obstacle(_links_of(world, fault), detain))
     return lambda: undo() and fired

@@ -12,8 +12,8 @@ import msgspec
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_of
-from ...histories.codecs import trace
 from ...histories.files import read_history
+from ...histories.formats import trace
 from ...histories.trace import Trace
 from ...specs.model import Model, acknowledgements, model_name
 from ..campaigns.store import write_atomically

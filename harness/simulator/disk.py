@@ -9,7 +9,7 @@ from typing import Any, Protocol
 
 from ...histories.errors import UsageError
 from ...histories.values import freeze
-from ...impl.node import Dice, Key, Message
+from ...impl.node import Key, Message, Rng
 
 SCALARS = frozenset({type(None), bool, int, float, str})
 
@@ -92,12 +92,12 @@ class NodeDisk:
         """Lose what was not flushed."""
         self._pending.clear()
 
-    def tear(self, dice: Dice) -> bool:
+    def tear(self, rng: Rng) -> bool:
         """Lose what was not flushed, but for a prefix of it, and damage the key that was being written.
 
         Answers whether that made a difference.
         """
-        survive = dice.below(len(self._pending) + 1)
+        survive = rng.below(len(self._pending) + 1)
         torn = bool(self._pending)
         for key, value in self._pending[:survive]:
             self._write(key, value)
@@ -106,9 +106,9 @@ class NodeDisk:
         self._pending.clear()
         return torn
 
-    def rot(self, rate: float, dice: Dice) -> bool:
+    def rot(self, rate: float, rng: Rng) -> bool:
         """Damage each key with this probability; answers whether any was."""
-        rotten = [key for key in self._durable if dice.random() < rate]
+        rotten = [key for key in self._durable if rng.random() < rate]
         for key in rotten:
             self._damage(key)
         return bool(rotten)

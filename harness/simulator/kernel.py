@@ -20,7 +20,7 @@ from ...histories.trace import Note
 from ...histories.values import Value
 from ...impl.node import Clock, Context
 from ..plan import Plan
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from ..system import Variant
 
 Watch: TypeAlias = Callable[[Note], bool]
@@ -119,8 +119,8 @@ class Kernel:
 
     def context_of(self, address: str, clock: Clock) -> Context:
         """What a client or a service begins with: neither has a disk."""
-        dice = Luck(stream(self.plan.seed, "dice", address))
-        return Context(id=address, peers=self.members, clock=clock, dice=dice, settings=self.settings)
+        rng = SeededRng(stream(self.plan.seed, "dice", address))
+        return Context(id=address, peers=self.members, clock=clock, dice=rng, settings=self.settings)
 
     def find(self, who: str, error: Exception) -> str:
         """Code of a node or client has raised this, which is a finding; answers what and where, in a few words."""

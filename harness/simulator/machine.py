@@ -8,7 +8,7 @@ from typing import TypeAlias
 
 from ...impl.node import Context
 from ..plan import ClockSkew, Disk
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from .clock import NodeClock
 from .disk import DiskAsSeen, NodeDisk, RememberingDisk
 from .network import Network
@@ -62,7 +62,7 @@ class Machine(Station):
         self._network, self._tallies, self._host = network, tallies, kernel.variant.host
         self._changes: list[DiskChange] = []
         self._pauses = 0
-        self._tears = Luck(stream(plan.seed, "torn", name))
+        self._tears = SeededRng(stream(plan.seed, "torn", name))
         self._lives = 0
         self._be_born()
 
@@ -90,7 +90,7 @@ class Machine(Station):
             id=self.name,
             peers=kernel.plan.node_ids,
             clock=self.clock,
-            dice=Luck(stream(kernel.plan.seed, "dice", f"{self.name}/{self._lives}")),
+            dice=SeededRng(stream(kernel.plan.seed, "dice", f"{self.name}/{self._lives}")),
             stored=self.disk.stored,
             damaged=self.disk.damaged,
             settings=kernel.settings,

@@ -20,8 +20,8 @@ from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
 from ...histories.trace import TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
-from ..fences import fenced
-from ..fences.garbage import collector_paused
+from ..guards import fenced
+from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
 from .caller import Caller

@@ -10,13 +10,13 @@ from pathlib import Path
 from typing import Any, Final
 
 from ...checkers.verdict import Refuted, Verdict
-from ...histories.codecs import jsonl
 from ...histories.errors import UsageError
+from ...histories.formats import jsonl
 from ...histories.history import History
-from ...impl.node import Dice
+from ...impl.node import Rng
 from ...specs.model import Model
 from ..campaigns.store import Store, StoredRun
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from .coverage import Coverage
 from .plan import Script, StressPlan, draw, read_stress_plan, script_of, write_stress_plan
 from .preparation import prepared
@@ -98,9 +98,9 @@ def stress(
     with prepared(factory, model, calls or {}, invoke) as testbed:
 
         def made(number: int, *, is_usual: bool = False) -> JudgedRun:
-            dice = Luck(stream(seed, "stress", str(number)))
-            program = draw(testbed.subject, dice, threads=threads, operations=operations)
-            return testbed.run(program, _luck(dice), is_usual=is_usual)
+            rng = SeededRng(stream(seed, "stress", str(number)))
+            program = draw(testbed.subject, rng, threads=threads, operations=operations)
+            return testbed.run(program, _luck(rng), is_usual=is_usual)
 
         coverage = Coverage(testbed.subject)
         seen, number = testbed.rehearse(), 0
@@ -147,9 +147,9 @@ def replay(path: Path) -> Stressed:
     )
 
 
-def _luck(dice: Dice) -> Script:
-    rate = dice.choice(RATES)
-    return lambda _operation, _step, threads: dice.choice(tuple(threads)) if dice.random() < rate else None
+def _luck(rng: Rng) -> Script:
+    rate = rng.choice(RATES)
+    return lambda _operation, _step, threads: rng.choice(tuple(threads)) if rng.random() < rate else None
 
 
 def _simpler(seen: JudgedRun, usual: JudgedRun | None) -> JudgedRun:

@@ -19,7 +19,7 @@ from ...histories.recorder import Recorder, record
 from ...histories.values import freeze, to_json
 from ...specs.model import Call, Model, acknowledgements
 from ...specs.objects import model_named
-from ..randomness import Luck, stream
+from ..randomness import SeededRng, stream
 from .plan import ThreadOperation, draw
 from .subject import Subject
 
@@ -63,7 +63,7 @@ def exercise(
         actions=tuple(sorted(held.actions if actions is None else actions)),
         perform=lambda _, call: invoke(call),
     )
-    program = draw(used, Luck(stream(seed, "exercise")), threads=clients, operations=operations)
+    program = draw(used, SeededRng(stream(seed, "exercise")), threads=clients, operations=operations)
     with TemporaryDirectory() as folder:
         file = path or Path(folder) / "history.jsonl"
         header = Header(model=model if isinstance(model, str) else None, seed=seed)

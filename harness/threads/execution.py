@@ -9,7 +9,7 @@ from ...histories.errors import UsageError
 from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.values import Value
 from ...specs.model import Call
-from ..fences.garbage import collector_paused
+from ..guards.garbage import collector_paused
 from .plan import Switch, ThreadOperation
 from .points import Place, within
 from .scheduler import Scheduler

@@ -9,7 +9,7 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from ...impl.node import Dice
+from ...impl.node import Rng
 from ...specs.model import Call, acknowledgements, is_pure
 from ..plan import plain, read_as
 from .subject import Subject
@@ -109,14 +109,14 @@ BURST: Final = 16
 """So many values are put into an object without taking any out, to learn how it refuses when it is full."""
 
 
-def draw(subject: Subject, dice: Dice, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
+def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
     """A program for so many threads, of one to so many operations each; values are unique."""
     values = count(1)
-    keys = KEYS[: 1 + dice.below(2)] if KEYED & subject.model.actions else (None,)
+    keys = KEYS[: 1 + rng.below(2)] if KEYED & subject.model.actions else (None,)
     drawn = [
-        of_action(subject, dice.choice(subject.actions), thread, dice.choice(keys), next(values))
+        of_action(subject, rng.choice(subject.actions), thread, rng.choice(keys), next(values))
         for thread in range(threads)
-        for _ in range(1 + dice.below(operations))
+        for _ in range(1 + rng.below(operations))
     ]
     return (*drawn, *final_reads(subject, keys, len(drawn)))
 

@@ -19,7 +19,7 @@ class LeaderSeeker(ABC):
         self.nodes = list(context.peers)
         self.retry_ns: int = context.settings["retry_ns"]
         self.pause_ns: int = context.settings["heartbeat_ns"]
-        self.target = context.dice.choice(self.nodes)
+        self.target = context.rng.choice(self.nodes)
         self.msg_id = 0
         self.invocation = Invocation("")
         self.request: Request | None = None

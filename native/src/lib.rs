@@ -2,11 +2,11 @@
 
 use pyo3::prelude::*;
 
+pub mod beam;
 mod bindings;
 pub mod clocks;
 pub mod collections;
 pub mod conflicts;
-pub mod direct;
 pub mod edn;
 pub mod events;
 pub mod gallop;
@@ -14,11 +14,11 @@ pub mod heads;
 #[cfg(target_os = "linux")]
 mod huge_pages;
 pub mod linearizability;
+pub mod monitors;
 pub mod parted;
 pub mod parts;
 pub mod precedence;
 pub mod repair;
-pub mod sweeps;
 pub mod views;
 pub mod writers;
 
@@ -29,11 +29,11 @@ static MEMORY: huge_pages::HugePages = huge_pages::HugePages;
 #[pymodule]
 mod _core {
     #[pymodule_export]
+    use crate::bindings::beam::{sweep_cache, sweep_sums};
+    #[pymodule_export]
     use crate::bindings::causality::{causal_conflicts, Precedence};
     #[pymodule_export]
     use crate::bindings::collections::{element_codes, element_places};
-    #[pymodule_export]
-    use crate::bindings::direct::decide_directly;
     #[pymodule_export]
     use crate::bindings::edn::edn_as_json;
     #[pymodule_export]
@@ -41,11 +41,11 @@ mod _core {
     #[pymodule_export]
     use crate::bindings::linearizability::{search_cells, search_model, search_sums};
     #[pymodule_export]
+    use crate::bindings::monitors::decide_directly;
+    #[pymodule_export]
     use crate::bindings::parts::split_texts;
     #[pymodule_export]
     use crate::bindings::repair::repair_orders;
-    #[pymodule_export]
-    use crate::bindings::sweeps::{sweep_cache, sweep_sums};
     #[pymodule_export]
     use crate::bindings::views::causal_views;
 }

@@ -9,8 +9,8 @@ from typing import Any, Final
 import msgspec
 import numpy as np
 
-from ...histories.codecs.jsonl import encode_header
 from ...histories.event import MISSING, Missing
+from ...histories.formats.jsonl import encode_header
 from ...histories.history import Header
 from ...histories.values import Map, Value, to_json
 from ..model import Call

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from upheld.checkers.inference import Recognised, recognise
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.recognition import Recognised, recognise
 from upheld.checkers.verdict import word
 from upheld.histories.event import MISSING
 from upheld.histories.history import Header, History

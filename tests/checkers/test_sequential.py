@@ -58,11 +58,11 @@ def test_the_story_goes_round_the_circle() -> None:
 
 
 def test_replicas_that_lag_behind_one_log_keep_it_and_the_order_can_be_replayed() -> None:
-    dice, log, applied, steps = Random(1), {key: [0] for key in "xyz"}, [0] * 8, []
+    rng, log, applied, steps = Random(1), {key: [0] for key in "xyz"}, [0] * 8, []
     for now in range(1, 2_000):
-        session, key, writes = dice.randrange(8), dice.choice("xyz"), dice.random() < 0.4
+        session, key, writes = rng.randrange(8), rng.choice("xyz"), rng.random() < 0.4
         log[key] += [now] * writes
-        applied[session] = now if writes else max(applied[session], now - dice.randrange(40))
+        applied[session] = now if writes else max(applied[session], now - rng.randrange(40))
         steps.append(
             (now + 5 * session, session, f"{'rw'[writes]}{key}{log[key][bisect(log[key], applied[session]) - 1]}")
         )

@@ -11,7 +11,7 @@ from upheld.harness.plan import PlannedOperation
 from upheld.harness.system import Budget, Stage, System, Variant
 from upheld.histories.event import Kind
 from upheld.histories.evidence import Evidence
-from upheld.impl.node import ClientOutbox, Context, Dice, Invocation, Message, NodeId, Outbox, Reply, Request
+from upheld.impl.node import ClientOutbox, Context, Invocation, Message, NodeId, Outbox, Reply, Request, Rng
 
 
 class Add(Request, frozen=True):
@@ -72,10 +72,9 @@ class CounterClient:
 class Adding:
     minimum: dict[str, int] = field(default_factory=dict)
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         return [
-            PlannedOperation(0, stage.begin_ns + 1_000_000 * number, "add", node="n1")
-            for number in range(dice.below(8))
+            PlannedOperation(0, stage.begin_ns + 1_000_000 * number, "add", node="n1") for number in range(rng.below(8))
         ]
 
 

@@ -8,7 +8,6 @@ import re
 import shlex
 import subprocess
 import sys
-import tomllib
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -148,8 +147,7 @@ def test_every_example_is_run() -> None:
 def test_the_picture_of_the_house_has_every_room_and_no_other() -> None:
     picture = (ROOT / "ARCHITECTURE.md").read_text().split("```")[1]
     drawn = {room for path in re.findall(r"\b([a-z_/]+)/", picture) for room in path.split("/")}
-    packages = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["setuptools"]["packages"]
-    rooms = {room for package in packages for room in package.split(".")[1:]}
+    rooms = {path.parent.name for top in ROOT.glob("*/__init__.py") for path in top.parent.rglob("__init__.py")}
     crate = {path.parent.name for path in (ROOT / "native" / "src").rglob("*.rs")}
     assert rooms <= drawn <= rooms | crate
 

@@ -10,9 +10,9 @@ from io import BytesIO
 from pathlib import Path
 from random import Random
 
-from upheld.histories.codecs.codec import Draft
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.formats import CODECS, WRITERS, recognise
+from upheld.histories.formats.codec import Draft
+from upheld.histories.formats.registry import CODECS, WRITERS, recognise
 from upheld.histories.reading import DEFAULT_OPTIONS
 from upheld.histories.sources import DEFAULT_LIMITS, Source
 from upheld.specs.generation import Order, generate
@@ -74,48 +74,48 @@ def _texts() -> Iterator[bytes]:
         yield from (b"".join(writer.write(history)) for writer in WRITERS)
 
 
-def damaged(name: str, dice: Random) -> bytes:
+def damaged(name: str, rng: Random) -> bytes:
     """A file of this format after a few accidents."""
-    text = dice.choice(samples()[name])
+    text = rng.choice(samples()[name])
     accidents = (_bytes, _sign, _word, _everywhere, _brackets, _field, _lines, _form)
-    for accident in dice.choices(accidents, (2, 3, 6, 3, 2, 3, 2, 1), k=dice.choice((1, 1, 1, 2, 2, 3, 6))):
-        text = accident(text, dice)[:200_000] or b"\n"
+    for accident in rng.choices(accidents, (2, 3, 6, 3, 2, 3, 2, 1), k=rng.choice((1, 1, 1, 2, 2, 3, 6))):
+        text = accident(text, rng)[:200_000] or b"\n"
     return text
 
 
-def _bytes(text: bytes, dice: Random) -> bytes:
-    at = dice.randrange(len(text))
-    instead = dice.choice((b"", dice.randbytes(1), text[at - 30 : at], bytes([text[at] ^ 1 << dice.randrange(8)])))
-    return text[:at] + instead + text[at + dice.choice((0, 1, 1, 3, 20, len(text))) :]
+def _bytes(text: bytes, rng: Random) -> bytes:
+    at = rng.randrange(len(text))
+    instead = rng.choice((b"", rng.randbytes(1), text[at - 30 : at], bytes([text[at] ^ 1 << rng.randrange(8)])))
+    return text[:at] + instead + text[at + rng.choice((0, 1, 1, 3, 20, len(text))) :]
 
 
-def _span(text: bytes, dice: Random) -> tuple[int, int]:
-    return dice.choice([word.span() for word in _WORD.finditer(text)] or [(0, 1)])
+def _span(text: bytes, rng: Random) -> tuple[int, int]:
+    return rng.choice([word.span() for word in _WORD.finditer(text)] or [(0, 1)])
 
 
-def _value(dice: Random) -> bytes:
-    if dice.random() < 0.8:
-        return dice.choice(VALUES)
-    other = dice.choice(dice.choice([*samples().values()]))
-    return other[slice(*_span(other, dice))]
+def _value(rng: Random) -> bytes:
+    if rng.random() < 0.8:
+        return rng.choice(VALUES)
+    other = rng.choice(rng.choice([*samples().values()]))
+    return other[slice(*_span(other, rng))]
 
 
-def _sign(text: bytes, dice: Random) -> bytes:
-    at = dice.choice((0, *3 * _span(text, dice)))
-    return text[:at] + dice.choice(SIGNS) * dice.choice((*10 * [1], 2, 50, 5_000)) + text[at + dice.randrange(2) :]
+def _sign(text: bytes, rng: Random) -> bytes:
+    at = rng.choice((0, *3 * _span(text, rng)))
+    return text[:at] + rng.choice(SIGNS) * rng.choice((*10 * [1], 2, 50, 5_000)) + text[at + rng.randrange(2) :]
 
 
-def _word(text: bytes, dice: Random) -> bytes:
-    begin, end = _span(text, dice)
-    return text[:begin] + _value(dice) + text[end:]
+def _word(text: bytes, rng: Random) -> bytes:
+    begin, end = _span(text, rng)
+    return text[:begin] + _value(rng) + text[end:]
 
 
-def _everywhere(text: bytes, dice: Random) -> bytes:
-    old, new = text[slice(*_span(text, dice))], _value(dice)
+def _everywhere(text: bytes, rng: Random) -> bytes:
+    old, new = text[slice(*_span(text, rng))], _value(rng)
     return _WORD.sub(lambda word: new if word[0] == old else word[0], text, count=1_000)
 
 
-def _brackets(text: bytes, dice: Random) -> bytes:
+def _brackets(text: bytes, rng: Random) -> bytes:
     """Something else in the place of a list or an object."""
     opened, spans = [], []
     for bracket in _BRACKET.finditer(text):
@@ -123,34 +123,34 @@ def _brackets(text: bytes, dice: Random) -> bytes:
             opened.append(bracket.start())
         elif opened:
             spans.append((opened.pop(), bracket.end()))
-    (begin, end), other = dice.choices(spans or [_span(text, dice)], k=2)
-    return text[:begin] + dice.choice((_value(dice), b"[%b]" % text[begin:end], text[slice(*other)])) + text[end:]
+    (begin, end), other = rng.choices(spans or [_span(text, rng)], k=2)
+    return text[:begin] + rng.choice((_value(rng), b"[%b]" % text[begin:end], text[slice(*other)])) + text[end:]
 
 
-def _field(text: bytes, dice: Random) -> bytes:
-    at = dice.choice([end.start() for end in re.finditer(rb"\}" if b"}" in text else rb"\n|\Z", text)])
+def _field(text: bytes, rng: Random) -> bytes:
+    at = rng.choice([end.start() for end in re.finditer(rb"\}" if b"}" in text else rb"\n|\Z", text)])
     spelling = b", :%b %b" if b"{:" in text else b',"%b":%b' if b"}" in text else b" %b=%b"
-    return text[:at] + spelling % (dice.choice(NAMES.split()), _value(dice)) + text[at:]
+    return text[:at] + spelling % (rng.choice(NAMES.split()), _value(rng)) + text[at:]
 
 
-def _lines(text: bytes, dice: Random) -> bytes:
+def _lines(text: bytes, rng: Random) -> bytes:
     lines = text.splitlines(keepends=True)
-    at = dice.randrange(len(lines))
-    line = dice.choice((lines.pop, lines.__getitem__))(at)
-    lines.insert(dice.randrange(len(lines) + 1), dice.choice((line, line, b"", 3 * b"".join(lines[1:]))))
+    at = rng.randrange(len(lines))
+    line = rng.choice((lines.pop, lines.__getitem__))(at)
+    lines.insert(rng.randrange(len(lines) + 1), rng.choice((line, line, b"", 3 * b"".join(lines[1:]))))
     return b"".join(lines)
 
 
-def _form(text: bytes, dice: Random) -> bytes:
-    return dice.choice(
+def _form(text: bytes, rng: Random) -> bytes:
+    return rng.choice(
         (
-            text.replace(b"\n", dice.choice((b"\r\n", b"\r", b" ", b"\n\n"))),
-            text.replace(*dice.choice(((b",", b", "), (b",", b",\n"), (b'"', b"'"), (b"\t", b"  ")))),
+            text.replace(b"\n", rng.choice((b"\r\n", b"\r", b" ", b"\n\n"))),
+            text.replace(*rng.choice(((b",", b", "), (b",", b",\n"), (b'"', b"'"), (b"\t", b"  ")))),
             text.rstrip(),
             text.decode("latin-1").encode("utf-16"),
             gzip.compress(text, mtime=0),
             _behind(b"2026-03-01T10:00:00.100Z INFO ", text),
-            dice.choice((b'{"events":%b}', b"{:history [%b]}", b"[%b]", b"A banner\n%b")) % text,
+            rng.choice((b'{"events":%b}', b"{:history [%b]}", b"[%b]", b"A banner\n%b")) % text,
         )
     )
 

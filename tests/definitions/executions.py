@@ -7,7 +7,7 @@ own read, so that writes-follow-reads has it follow what it read itself. A read 
 those of its key that it sees, or the initial value. Where guarantees are those of each session by itself, all sessions
 share what is seen, and each has an arbitration of its own, in which its own reads return what they did.
 
-An execution is sought in two ways, which `tests/laws/test_consistency.py` compares:
+An execution is sought in two ways, which `tests/differential/test_consistency.py` compares:
 
 - `by_every_execution`: every visibility of writes to reads, and every arbitration order;
 - `by_least_constraints`: the least visibility that the guarantees and the values that were read force, and whether what

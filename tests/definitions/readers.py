@@ -8,10 +8,10 @@ from random import Random
 from unittest.mock import patch
 
 from upheld.histories import turns
-from upheld.histories.codecs import edn_events, native_lines
-from upheld.histories.codecs.codec import Draft
 from upheld.histories.columns import ARRAYS
 from upheld.histories.errors import MalformedHistory
+from upheld.histories.formats import edn_events, native_lines
+from upheld.histories.formats.codec import Draft
 from upheld.histories.reading import ReadingOptions
 from upheld.histories.sources import Limits
 
@@ -41,9 +41,9 @@ SLOWER = {
 
 def case(name: str, seed: int, number: int) -> tuple[bytes, dict]:
     """A damaged file of this format, and the options to read it with."""
-    dice = Random(f"{name} {seed} {number}")
-    options = dice.choice(OPTIONS) if dice.random() < 0.3 else {}
-    return damaged(name, dice), options | ({"format": name} if dice.random() < 0.3 else {})
+    rng = Random(f"{name} {seed} {number}")
+    options = rng.choice(OPTIONS) if rng.random() < 0.3 else {}
+    return damaged(name, rng), options | ({"format": name} if rng.random() < 0.3 else {})
 
 
 def judged(text: bytes, options: dict) -> str:

@@ -15,7 +15,7 @@ sessions and of who read from whom, which suffices: a causal order under which t
 behind the write that it returned, so it contains the least one; and when a causal order explains the reads, so does every
 smaller one that still has each read behind its write. For its pasts are smaller, and an explanation (a total order of a
 past) that is cut down to a smaller past respects the smaller order and stays legal: the write that a read returned is
-still there, and what followed it and is gone had not come between. `tests/laws/test_consistency.py` compares the two.
+still there, and what followed it and is gone had not come between. `tests/differential/test_consistency.py` compares the two.
 """
 
 from __future__ import annotations

@@ -51,7 +51,7 @@ class Idling:
 
     minimum: dict[str, int] = {}  # noqa: RUF012  # as the contract of a workload says
 
-    def operations(self, stage: Any, dice: Any) -> tuple[()]:
+    def operations(self, stage: Any, rng: Any) -> tuple[()]:
         return ()
 
 

@@ -17,7 +17,7 @@ from upheld.cli.listing import LISTS
 from upheld.harness.faults import FAULTS
 from upheld.harness.faults.partitions import SHAPES, Cut, Shape, with_clients
 from upheld.harness.plan import Fault, Phases, PlannedOperation
-from upheld.harness.randomness import Luck, stream
+from upheld.harness.randomness import SeededRng, stream
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.simulator.run import Run, run_plan
 from upheld.harness.swarm import generate_plan
@@ -40,7 +40,7 @@ def names_of(size: int) -> tuple[str, ...]:
 
 
 def drawn(shape: Shape, size: int, seed: int) -> Cut:
-    draw = Luck(stream(seed, "test", shape.name))
+    draw = SeededRng(stream(seed, "test", shape.name))
     return shape.cuts(draw, draw.shuffled(names_of(size)))
 
 
@@ -287,7 +287,7 @@ def test_a_client_that_no_shape_names_reaches_all_nodes(shape: Shape) -> None:
 def test_a_client_may_be_on_either_side_and_reaches_the_nodes_there() -> None:
     reached = set()
     for seed in range(20):
-        draw = Luck(stream(seed, "test", "clients"))
+        draw = SeededRng(stream(seed, "test", "clients"))
         cut = with_clients(draw, Cut(sides=(("n1",), ("n2", "n3"))), names_of(3), ("c0",))
         side = next(side for side in cut.sides if "c0" in side)
         assert answered(cut) == set(side) - {"c0"}
@@ -299,7 +299,7 @@ def test_a_client_of_a_bridge_or_a_ring_stands_where_some_node_stands() -> None:
     """Both it and the nodes that it cannot reach, or that cannot reach it, are cut from each other as that node is."""
     for shape, seed in [(BY_NAME[name], seed) for name in ("bridge", "majorities ring") for seed in range(10)]:
         cut = drawn(shape, 5, seed)
-        draw = Luck(stream(seed, "test", "clients"))
+        draw = SeededRng(stream(seed, "test", "clients"))
         with_it = with_clients(draw, cut, names_of(5), ("c0",))
         assert set(cut.links) < set(with_it.links)
         pairs = talking(partition(cut), size=5)

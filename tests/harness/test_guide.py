@@ -16,7 +16,7 @@ from upheld.harness.faults import FAULTS
 from upheld.harness.faults.aiming import Moment
 from upheld.harness.faults.storm import STOPPING, Bounds, Storm
 from upheld.harness.plan import Fault, Occurrence
-from upheld.harness.randomness import Luck, stream
+from upheld.harness.randomness import SeededRng, stream
 from upheld.impl.node import MS, SECOND
 
 HEAL_NS = 3 * SECOND
@@ -81,7 +81,7 @@ def variations(*kept: Fault, kinds: Sequence[str] = tuple(FAULTS), most: int = 3
     """The faults of many variations at `VOTE`, among three nodes of which so many may be down, and one lost."""
     for luck in range(80):
         storm = Storm(
-            Luck(stream(0, "faults")),
+            SeededRng(stream(0, "faults")),
             kinds,
             Bounds(down_max=most, lost_max=1, is_operated=True),
             names=("n1", "n2", "n3"),

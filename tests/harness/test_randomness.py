@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.harness.plan import Delay
-from upheld.harness.randomness import QUANTILES, SHAPES, Luck, delays, stream
+from upheld.harness.randomness import QUANTILES, SHAPES, SeededRng, delays, stream
 from upheld.histories.errors import UsageError
 
 MEAN = 10_000_000
@@ -22,7 +22,7 @@ def test_a_stream_is_the_same_on_any_platform_and_in_any_version() -> None:
         3642187432528733316,
         6642119117113857952,
     ]
-    assert Luck(stream(7, "dice", "n1")).shuffled(range(8)) == [6, 2, 7, 3, 5, 1, 0, 4]
+    assert SeededRng(stream(7, "dice", "n1")).shuffled(range(8)) == [6, 2, 7, 3, 5, 1, 0, 4]
 
 
 @pytest.mark.parametrize(
@@ -47,11 +47,11 @@ def test_streams_of_other_seeds_purposes_and_places_are_other_streams() -> None:
 
 @given(st.integers(0, 10**6), st.integers(1, 10**12))
 def test_an_integer_below_n_lies_below_n(seed: int, n: int) -> None:
-    assert 0 <= Luck(stream(seed, "test")).below(n) < n
+    assert 0 <= SeededRng(stream(seed, "test")).below(n) < n
 
 
 def test_dice_are_fair() -> None:
-    luck = Luck(stream(1, "test"))
+    luck = SeededRng(stream(1, "test"))
     counted = Counter(luck.below(6) for _ in range(6000))
     assert set(counted) == set(range(6))
     assert all(850 < count < 1150 for count in counted.values())

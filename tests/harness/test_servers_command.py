@@ -61,7 +61,7 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
     verdict = check_linearizability(history, "kv")
     verdict = replace(verdict, anomaly=replace(verdict.anomaly, story=story_with_faults(verdict.anomaly, faults)))
     monkeypatch.setattr(sys.modules["upheld.cli.live"], "_run", lambda *_: (verdict, Path("runs/live/1")))
-    monkeypatch.setattr("upheld.cli.face.UNLIMITED", width)
+    monkeypatch.setattr("upheld.cli.output.UNLIMITED", width)
     result = upheld(*LIVE)
     assert result.status == 1
     golden(f"live-{width}.txt", result.out)

@@ -10,10 +10,10 @@ import pytest
 from upheld.harness.campaigns.store import Store, clear_running
 from upheld.harness.plan import PlannedOperation, read_plan
 from upheld.harness.simulator.run import Run, run_plan
-from upheld.histories.codecs import jsonl
 from upheld.histories.errors import UsageError
 from upheld.histories.files import read_history, read_trace
 from upheld.histories.folders import find_histories
+from upheld.histories.formats import jsonl
 from upheld.histories.history import Header
 
 toys = import_module("toys")

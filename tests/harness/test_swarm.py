@@ -21,7 +21,7 @@ from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import DELAY_MAX_NS, generate_plan
 from upheld.harness.system import Budget, Stage, System
 from upheld.histories.errors import UsageError
-from upheld.impl.node import MS, SECOND, Dice
+from upheld.impl.node import MS, SECOND, Rng
 
 toys = import_module("toys")
 COUNTERS: System = toys.COUNTERS
@@ -140,9 +140,9 @@ def test_no_kind_is_without_weight() -> None:
 class AlsoAfterTheHeal(toys.Adding):  # type: ignore[misc, name-defined]  # toys is imported by name
     """Adds at each node once more when all has healed."""
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         after = [PlannedOperation(0, stage.heal_ns, "add", argument=1, node=node) for node in stage.nodes]
-        return [*super().operations(stage, dice), *after]
+        return [*super().operations(stage, rng), *after]
 
 
 def after_the_heal(seed: int, **changes: Any) -> tuple[list[str], Plan]:
@@ -208,8 +208,8 @@ def test_a_profile_narrows_the_kinds_and_calm_has_none() -> None:
 
 
 def test_parameters_are_scaled_with_luck_of_their_own() -> None:
-    one = {"ttl_ns": lambda dice: dice.below(1000)}
-    two = {"size": lambda dice: dice.below(1000), **one}
+    one = {"ttl_ns": lambda rng: rng.below(1000)}
+    two = {"size": lambda rng: rng.below(1000), **one}
     drawn = [
         plan_of(7, toys.system_of(toys.Counter, settings={"size": 1, "kept": 5}, ranges=ranges)).settings
         for ranges in (one, two)

@@ -9,7 +9,7 @@ from upheld.harness.faults import FAULTS
 from upheld.harness.plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from upheld.harness.simulator.run import Run
 from upheld.harness.system import Budget, Stage, System, Variant
-from upheld.impl.node import MS, SECOND, ClientOutbox, Context, Dice, Invocation, Message, Outbox, Reply, Request
+from upheld.impl.node import MS, SECOND, ClientOutbox, Context, Invocation, Message, Outbox, Reply, Request, Rng
 
 
 class Add(Request, frozen=True):
@@ -85,10 +85,10 @@ class Adding:
 
     minimum: Mapping[str, int] = {"add": 1}
 
-    def operations(self, stage: Stage, dice: Dice) -> Sequence[PlannedOperation]:
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         step_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
         storm = [
-            PlannedOperation(client, stage.begin_ns + turn * step_ns, "add", argument=1, node=dice.choice(stage.nodes))
+            PlannedOperation(client, stage.begin_ns + turn * step_ns, "add", argument=1, node=rng.choice(stage.nodes))
             for turn in range(stage.intensity)
             for client in range(stage.clients)
         ]
@@ -217,7 +217,7 @@ class Clerk:
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         others = [name for name in self.context.peers if name != invocation.argument]
-        out.send(self.context.dice.choice(others), Change(1, invocation.action, str(invocation.argument)))
+        out.send(self.context.rng.choice(others), Change(1, invocation.action, str(invocation.argument)))
 
     def on_message(self, sender: str, message: Message, out: ClientOutbox) -> None:
         out.complete("ok")

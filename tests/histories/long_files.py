@@ -7,9 +7,10 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from unittest.mock import patch
 
-from upheld.histories import formats, long_draft, sorting, sources, unpacking
-from upheld.histories.codecs import etcd, operations, record_parts, spans, table
+from upheld.histories import long_draft, sorting, sources, unpacking
 from upheld.histories.errors import UpheldError
+from upheld.histories.formats import etcd, operations, record_parts, spans, table
+from upheld.histories.formats import registry as formats
 
 
 @contextmanager

@@ -13,11 +13,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.histories import formats, long_draft, sources, unpacking
-from upheld.histories.codecs import table
-from upheld.histories.codecs.jsonl import encode_event
+from upheld.histories import long_draft, sources, unpacking
 from upheld.histories.errors import UpheldError, UsageError
 from upheld.histories.files import Conversion, convert_history, write_history
+from upheld.histories.formats import registry as formats
+from upheld.histories.formats import table
+from upheld.histories.formats.jsonl import encode_event
 from upheld.histories.notation import parse
 from upheld.histories.reading import ReadingOptions
 

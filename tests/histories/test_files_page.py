@@ -10,9 +10,9 @@ import pytest
 
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import Refuted
-from upheld.histories.codecs.codec import Draft
 from upheld.histories.files import read_history
-from upheld.histories.formats import CODECS, recognise
+from upheld.histories.formats.codec import Draft
+from upheld.histories.formats.registry import CODECS, recognise
 from upheld.histories.sources import DEFAULT_LIMITS, Source
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs" / "files.md").read_text()

@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from long_files import few_at_once, outcome
 
-from upheld.histories.codecs.jsonl import encode_event
 from upheld.histories.files import convert_history, write_history
+from upheld.histories.formats.jsonl import encode_event
 from upheld.histories.notation import parse
 from upheld.histories.reading import ReadingOptions
 

@@ -14,8 +14,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from long_files import few_at_once, outcome
 
-from upheld.histories.codecs import table_clocks
 from upheld.histories.files import convert_history, write_history
+from upheld.histories.formats import table_clocks
 from upheld.histories.reading import ReadingOptions
 
 Row = dict[str, Any]

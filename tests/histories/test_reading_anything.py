@@ -15,14 +15,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.histories import sources
-from upheld.histories.codecs import edn_events, jepsen_json, json_array, jsonl, lines, native_lines, short
-from upheld.histories.codecs.codec import Codec, Draft, Writer
-from upheld.histories.codecs.jsonl import encode_event
-from upheld.histories.codecs.short_lines import PlainLines
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import MISSING, Event, Kind
 from upheld.histories.files import read_history, read_trace
-from upheld.histories.formats import CODECS
+from upheld.histories.formats import edn_events, jepsen_json, json_array, jsonl, lines, native_lines, short
+from upheld.histories.formats.codec import Codec, Draft, Writer
+from upheld.histories.formats.jsonl import encode_event
+from upheld.histories.formats.registry import CODECS
+from upheld.histories.formats.short_lines import PlainLines
 from upheld.histories.history import History
 from upheld.histories.notation import parse
 from upheld.histories.sources import DEFAULT_LIMITS, Limits, open_source

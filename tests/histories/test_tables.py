@@ -391,11 +391,11 @@ def test_a_client_that_does_several_things_at_once_is_several_clients(tmp_path: 
 
 def test_operations_keep_their_order_whatever_the_order_of_rows() -> None:
     """Whatever the times are, the history has the operations of the table, and those that touch in time overlap."""
-    dice = random.Random(7)
+    rng = random.Random(7)
     for _ in range(200):
-        starts = [dice.randrange(12) for _ in range(8)]
-        ends = [start + dice.randrange(4) if dice.random() < 0.9 else None for start in starts]
-        whose = [dice.randrange(3) for _ in starts]
+        starts = [rng.randrange(12) for _ in range(8)]
+        ends = [start + rng.randrange(4) if rng.random() < 0.9 else None for start in starts]
+        whose = [rng.randrange(3) for _ in starts]
         table = {"client": whose, "op": ["put"] * 8, "value": [*range(8)], "start": starts, "end": ends}
         found = {operation.argument: operation for operation in History.from_table(table).operations}
         assert found.keys() == {*range(8)}

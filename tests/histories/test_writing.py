@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.histories.codecs import json_array, jsonl, short
 from upheld.histories.errors import UsageError
 from upheld.histories.event import Event, Kind
 from upheld.histories.files import read_history, write_history
+from upheld.histories.formats import json_array, jsonl, short
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 from upheld.histories.values import Map

@@ -66,8 +66,8 @@ class Clock:
 class Diary(SequentialNode):
     """Does what its messages name, and keeps what it lived through."""
 
-    def __init__(self, dice: Dice | None = None) -> None:
-        super().__init__(Context(id="n1", peers=("n1", "n2"), clock=Clock(), dice=dice or Dice()))
+    def __init__(self, rng: Dice | None = None) -> None:
+        super().__init__(Context(id="n1", peers=("n1", "n2"), clock=Clock(), dice=rng or Dice()))
         self.told: list[object] = []
         self.mutex = Lock(self)
 

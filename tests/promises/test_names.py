@@ -41,10 +41,10 @@ def broken(line: str) -> Iterator[str]:
         return
     if said["case"]:
         matched = f"({', '.join(found.__match_args__)})"
-        if not matched.startswith(said["call"].rstrip(")")):
+        if not matched.startswith(with_new_names(said["call"], found).rstrip(")")):
             yield f"{line}: it matches {matched}"
     elif said["call"]:
-        yield from (f"{line}: {problem}" for problem in impossible(written(said["call"]), how))
+        yield from (f"{line}: {problem}" for problem in impossible(written(with_new_names(said["call"], found)), how))
     elif said["base"] and not issubclass(found, thing(said["base"])[0]):
         yield f"{line}: it is none"
     elif said["same"] and found is not thing(said["same"])[0]:
@@ -66,6 +66,13 @@ def thing(name: str) -> tuple[Any, inspect.Signature | None]:
         owner, _ = thing(home)
         return getattr(owner, last), method(owner, last)
     return getattr(module, last), signature(getattr(module, last))
+
+
+def with_new_names(call: str, found: Any) -> str:
+    """Return the call with the current names of the parameters for which `found` accepts an alias."""
+    function = found.__init__ if isinstance(found, type) else found
+    new_names = getattr(function, "__renamed_parameters__", {})
+    return re.sub(r"\w+", lambda name: new_names.get(name[0], name[0]), call)
 
 
 def written(call: str) -> inspect.Signature:

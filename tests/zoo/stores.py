@@ -86,18 +86,18 @@ class Store:
 
     def run(self, steps: Mapping[int, Iterator[Step]], seed: int) -> History:
         """Sessions take their steps, in any order, until there are none; messages come in between."""
-        dice, events, values = random.Random(seed), list[Event](), iter(range(1, 1000))
+        rng, events, values = random.Random(seed), list[Event](), iter(range(1, 1000))
         replicas = [Replica() for _ in steps]
         under_way: list[Message] = []
         waiting = dict(steps)
         while waiting:
             ready = [message for message in under_way if self._is_ready(message, replicas, under_way)]
-            if ready and dice.random() < self.haste:
-                message = dice.choice(ready)
+            if ready and rng.random() < self.haste:
+                message = rng.choice(ready)
                 under_way.remove(message)
                 self._take_in(replicas[message.receiver], message)
                 continue
-            session = dice.choice(sorted(waiting)[: self.at_once])
+            session = rng.choice(sorted(waiting)[: self.at_once])
             step = next(waiting[session], None)
             if step is None:
                 del waiting[session]
@@ -148,8 +148,8 @@ def _done(
 
 def anything(seed: int) -> dict[int, Iterator[Step]]:
     """Three sessions that read and write three keys."""
-    dice = random.Random(f"anything {seed}")
-    steps = [[(dice.choice(("read", "write")), dice.choice("xyz")) for _ in range(10)] for _ in range(3)]
+    rng = random.Random(f"anything {seed}")
+    steps = [[(rng.choice(("read", "write")), rng.choice("xyz")) for _ in range(10)] for _ in range(3)]
     return {session: iter(each) for session, each in enumerate(steps)}
 
 

@@ -64,12 +64,10 @@ def shows_an_answer_without_its_question(seed: int) -> History:
 
 def orders_keys_apart(seed: int) -> History:
     """One reader sees the writes of x in some order, and those of y, though each of them followed from one of the others."""
-    dice = random.Random(seed)
+    rng = random.Random(seed)
     first: list[tuple[int, Step]] = [
         *((0, ("w", "x", 1)), (1, ("r", "x", 1)), (1, ("w", "y", 3))),
         *((2, ("w", "y", 4)), (3, ("r", "y", 4)), (3, ("w", "x", 2))),
     ]
-    seen = [
-        (4, ("r", key, value)) for key, values in (("x", (1, 2)), ("y", (3, 4))) for value in dice.sample(values, 2)
-    ]
+    seen = [(4, ("r", key, value)) for key, values in (("x", (1, 2)), ("y", (3, 4))) for value in rng.sample(values, 2)]
     return _in_turn((session, (step,)) for session, step in [*first, *seen])

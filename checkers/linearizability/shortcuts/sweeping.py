@@ -9,10 +9,10 @@ from typing import Final
 import numpy as np
 
 from ....specs.consistency.lattice import Contradiction
+from ..beam.evictions import order_of, timetable_of
 from ..prepare import Shard
 from ..repair import FormFacts, Repaired, in_turn
 from ..search import Found
-from ..sweeps.evictions import order_of, timetable_of
 from .attempts import SHARES, Attempts
 
 TIGHT: Final = 8

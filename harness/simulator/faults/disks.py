@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from ....impl.node import Key
 from ...plan import Fault
-from ...randomness import Luck, stream
+from ...randomness import SeededRng, stream
 from ..cluster import Action
 from ..disk import DiskAsSeen
 from ..machine import Machine, Undo
@@ -22,7 +22,7 @@ from .nodes import to_each
 class Acting:
     """A disk that a fault acts on, as the node sees it; here it does nothing."""
 
-    def __init__(self, machine: Machine, fault: Fault, luck: Luck, disk: DiskAsSeen) -> None:
+    def __init__(self, machine: Machine, fault: Fault, luck: SeededRng, disk: DiskAsSeen) -> None:
         self.machine, self.fault, self.luck, self.disk = machine, fault, luck, disk
 
     @property
@@ -82,7 +82,7 @@ def _seen_as(kind: type[Acting]) -> Action:
     return to_each(begin)
 
 
-def _at_start(do: Callable[[Machine, Fault, Luck], object]) -> Action:
+def _at_start(do: Callable[[Machine, Fault, SeededRng], object]) -> Action:
     """This happens whenever a node starts, until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
@@ -103,13 +103,13 @@ def _recovering(machine: Machine, fault: Fault, undo: Undo) -> Undo:
     return undone
 
 
-def _luck(machine: Machine, fault: Fault) -> Luck:
+def _luck(machine: Machine, fault: Fault) -> SeededRng:
     """Of one fault on one disk, so that no other fault shifts it."""
     kernel = machine.kernel
-    return Luck(stream(kernel.plan.seed, fault.fault, f"{machine.name}@{kernel.now}"))
+    return SeededRng(stream(kernel.plan.seed, fault.fault, f"{machine.name}@{kernel.now}"))
 
 
-def _rot(machine: Machine, fault: Fault, luck: Luck) -> None:
+def _rot(machine: Machine, fault: Fault, luck: SeededRng) -> None:
     if machine.disk.rot(fault.rate, luck):
         machine.kernel.fire(fault.fault)
 

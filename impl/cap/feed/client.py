@@ -39,7 +39,7 @@ class FeedClient:
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         """Ask the first node."""
-        home = invocation.node or self.context.dice.choice(self.context.peers)
+        home = invocation.node or self.context.rng.choice(self.context.peers)
         self.nodes = [home, *(node for node in self.context.peers if node != home)]
         self.msg_id += 1
         self.user = str(invocation.key)

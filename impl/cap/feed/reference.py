@@ -36,7 +36,7 @@ class FeedNode:
         """Take back what is on the disk, and begin with anti-entropy at a moment of its own."""
         while isinstance(entry := self.context.stored.get(("log", len(self.log))), Entry):
             self.add(entry)
-        out.set_timer("anti-entropy", 1 + self.context.dice.below(self.period_ns))
+        out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         """Answer a client, or exchange posts with another node."""

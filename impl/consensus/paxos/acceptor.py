@@ -30,7 +30,7 @@ class Acceptor(Generic[V]):
         self.id = context.id
         self.others = tuple(peer for peer in context.peers if peer != context.id)
         self.majority = len(context.peers) // 2 + 1
-        self.dice = context.dice
+        self.rng = context.rng
         self.accepted: dict[int, V] = {}
         self.leftovers: list[Key] = []
         self.written: dict[Key, int] = {}  # which of its two keys a place was written to last

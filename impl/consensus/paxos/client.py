@@ -19,7 +19,7 @@ class PaxosClient:
     def __init__(self, context: Context) -> None:
         self.nodes = context.peers
         self.retry_ns: int = context.settings["retry_ns"]
-        self.target = context.dice.choice(self.nodes)
+        self.target = context.rng.choice(self.nodes)
         self.msg_id = 0
         self.request: Request | None = None
 

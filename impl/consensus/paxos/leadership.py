@@ -77,7 +77,7 @@ class Candidate(Acceptor[Entry], ABC):
 
     def await_leader(self, out: Outbox) -> None:
         """2.4: without a sign of life from a leader for a random time, a node tries to lead."""
-        out.set_timer("election", self.patience_ns + self.dice.below(self.timeout_spread))
+        out.set_timer("election", self.patience_ns + self.rng.below(self.timeout_spread))
 
     def lose_patience(self) -> None:
         """Moderately Complex, 3: whoever begins a ballot waits twice as long the next time, up to eight times."""

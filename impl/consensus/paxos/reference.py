@@ -228,7 +228,7 @@ class Paxos(Acceptor[Proposal]):
 
     def back_off(self, out: Outbox) -> None:
         """2.4: the proposer whose time is the shortest goes first."""
-        out.set_timer("back-off", self.back_off_ns + self.dice.below(self.patience_ns))
+        out.set_timer("back-off", self.back_off_ns + self.rng.below(self.patience_ns))
 
     # --- learning
 

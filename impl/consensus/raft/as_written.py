@@ -104,7 +104,7 @@ class DistributedKVStore(SequentialNode):
         self.match_index: dict[NodeId, int] = {}
         self.peers = tuple(peer for peer in context.peers if peer != context.id)
         spread = settings["election_max_ns"] - settings["election_min_ns"]
-        self.election_timeout: int = settings["election_min_ns"] + context.dice.below(max(1, spread))
+        self.election_timeout: int = settings["election_min_ns"] + context.rng.below(max(1, spread))
         self.heartbeat_interval: int = settings["heartbeat_ns"]
         self.last_heard = context.clock.monotonic_ns()
         self.data: dict[Value, Value] = {}
@@ -285,7 +285,7 @@ class CallingClient:
     def __init__(self, context: Context) -> None:
         self.nodes = context.peers
         self.pause_ns: int = context.settings["heartbeat_ns"]
-        self.target = context.dice.choice(self.nodes)
+        self.target = context.rng.choice(self.nodes)
         self.invocation = Invocation("")
         self.msg_id = 0
         self.refusals = 0

@@ -27,7 +27,7 @@ class Voter(Stable):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         settings = context.settings
-        self.dice = context.dice
+        self.rng = context.rng
         self.timeout_ns: int = settings["election_min_ns"]
         self.timeout_spread: int = settings["election_max_ns"] - self.timeout_ns + 1
         self.heartbeat_ns: int = settings["heartbeat_ns"]
@@ -89,7 +89,7 @@ class Voter(Stable):
 
     def draw_patience(self, out: Outbox) -> None:
         """§5.2: election timeouts are random, so that few nodes stand at the same time."""
-        self.patience_ns = self.timeout_ns + self.dice.below(self.timeout_spread)
+        self.patience_ns = self.timeout_ns + self.rng.below(self.timeout_spread)
         self.await_leader(out)
 
     def await_leader(self, out: Outbox) -> None:

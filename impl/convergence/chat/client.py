@@ -16,7 +16,7 @@ class ChatClient:
 
     def __init__(self, context: Context) -> None:
         self.nodes = context.peers
-        self.dice = context.dice
+        self.rng = context.rng
         self.retry_ns: int = context.settings["retry_ns"]
         self.home: NodeId = ""
         self.msg_id = 0
@@ -26,7 +26,7 @@ class ChatClient:
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         """Ask the home node."""
-        self.home = invocation.node or self.home or self.dice.choice(self.nodes)
+        self.home = invocation.node or self.home or self.rng.choice(self.nodes)
         self.msg_id += 1
         self.attempts = 0
         self.request = self.request_for(invocation)

@@ -57,7 +57,7 @@ class ChatNode:
         while isinstance(entry := self.context.stored.get(("log", len(self.shown))), Entry):
             self.add(entry)
             self.tell(entry.message, out)
-        out.set_timer("anti-entropy", 1 + self.context.dice.below(self.period_ns))
+        out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         """Answer a client, or take in what another node has."""

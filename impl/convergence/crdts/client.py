@@ -20,7 +20,7 @@ class ObjectClient(SequentialClient):
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
         """Ask the home replica."""
-        self.home = invocation.node or self.home or self.context.dice.choice(self.context.peers)
+        self.home = invocation.node or self.home or self.context.rng.choice(self.context.peers)
         is_read = invocation.action == "read"
         request = Read(0) if is_read else Change(0, invocation.action, invocation.key, invocation.argument)
         match await self.insist(self.home, request, every_ns=self.context.settings["retry_ns"]):

@@ -97,7 +97,7 @@ class Replica:
     def on_start(self, out: Outbox) -> None:
         """Go on with what is on the disk, and begin with anti-entropy at a moment of its own."""
         self.tell((), out)
-        out.set_timer("anti-entropy", 1 + self.context.dice.below(self.period_ns))
+        out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         """Answer a client, or take in what another replica has."""

@@ -16,7 +16,7 @@ class ProfileClient(SequentialClient):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.retry_ns: int = context.settings["retry_ns"]
-        self.home: NodeId = context.dice.choice(context.peers)
+        self.home: NodeId = context.rng.choice(context.peers)
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
         """Ask one primary."""

@@ -54,7 +54,7 @@ class ProfileNode:
         """Tell what came back from the disk, and begin with anti-entropy at a moment of its own."""
         for entry in self.entries.values():
             self.tell(entry.profile, out)
-        out.set_timer("anti-entropy", 1 + self.context.dice.below(self.period_ns))
+        out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         """Answer a client, or come to terms with another primary."""

@@ -47,7 +47,7 @@ class CacheNode:
         self.id = context.id
         self.nodes = context.peers
         self.prepare_ns: int = context.settings["prepare_ns"]
-        self.life: int = 1 + context.dice.below(1 << 62)
+        self.life: int = 1 + context.rng.below(1 << 62)
         self.active: View = FIRST_VIEW
         self.promised: tuple[View, ...] = ()
         """The views after the active one by which this node has given keys away; any of them may be in force elsewhere."""

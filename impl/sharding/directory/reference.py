@@ -139,7 +139,7 @@ class DirectoryNode(Raft):
             key: place for key, place in places.items() if place not in {self.first_places[key], self.told.get(key)}
         }
         for key, place in news.items():
-            out.send(self.leader or self.dice.choice(self.founders), log.Write(0, "place", key, place))
+            out.send(self.leader or self.rng.choice(self.founders), log.Write(0, "place", key, place))
         if news:
             out.set_timer("news", self.retry_ns)
 

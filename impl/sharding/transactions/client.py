@@ -18,7 +18,7 @@ class TransactionClient(SequentialClient):
         steps = steps_of(invocation.argument)
         if invocation.action != "txn" or not steps:
             return "fail", f"there is no {invocation.action} of {invocation.argument}"
-        coordinator = invocation.node or self.context.dice.choice(self.context.peers)
+        coordinator = invocation.node or self.context.rng.choice(self.context.peers)
         every_ns: int = self.context.settings["retry_ns"]
         begun = await self.insist(coordinator, Begin(0), every_ns=every_ns)
         if not isinstance(begun, Begun):

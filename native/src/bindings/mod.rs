@@ -6,15 +6,15 @@ use pyo3::prelude::*;
 
 use crate::clocks::{Chains, Spot};
 
+pub mod beam;
 pub mod causality;
 pub mod collections;
-pub mod direct;
 pub mod edn;
 pub mod events;
 pub mod linearizability;
+pub mod monitors;
 pub mod parts;
 pub mod repair;
-pub mod sweeps;
 pub mod views;
 
 type Integers<'py> = PyReadonlyArray1<'py, i64>;

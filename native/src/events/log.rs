@@ -1,4 +1,4 @@
-//! A plain event in Jepsen's log; `histories/codecs/jepsen_log.py` shows its forms.
+//! A plain event in Jepsen's log; `histories/formats/jepsen_log.py` shows its forms.
 
 use super::{Event, Field, DEPTH_MAX};
 use crate::edn::take_value;

@@ -151,36 +151,36 @@ def is_right(steps, specification):
 # --- executions
 
 
-def some_updates(dice, actions, size):
+def some_updates(rng, actions, size):
     """Updates of few elements, most of them by replicas that take in what others have; some are pending."""
     updates = []
-    is_causal, pending = dice.random() < 0.7, dice.choice((0, 0, 0.4))
+    is_causal, pending = rng.random() < 0.7, rng.choice((0, 0, 0.4))
     for at in range(size):
-        saw = frozenset(step.id for step in updates if dice.random() < 0.5)
+        saw = frozenset(step.id for step in updates if rng.random() < 0.5)
         if is_causal:
             saw = saw.union(*(step.visible for step in updates if step.id in saw))
-        time = dice.choice((at, at, at, dice.randrange(size))) * size + at
+        time = rng.choice((at, at, at, rng.randrange(size))) * size + at
         updates.append(
             LocalOperation(
                 id=at,
-                action=dice.choice(actions),
-                argument=dice.randrange(3) - (dice.random() < 0.1),
+                action=rng.choice(actions),
+                argument=rng.randrange(3) - (rng.random() < 0.1),
                 visible=saw,
                 timestamp=time,
-                is_pending=dice.random() < pending,
+                is_pending=rng.random() < pending,
             )
         )
     return updates
 
 
-def some_read(dice, updates, specification):
+def some_read(rng, updates, specification):
     """A read that is right in some world, or nearly so."""
-    saw = frozenset(step.id for step in updates if dice.random() < 0.7)
-    seen = [step for step in dice.choice(worlds(updates)) if step.id in saw]
+    saw = frozenset(step.id for step in updates if rng.random() < 0.7)
+    seen = [step for step in rng.choice(worlds(updates)) if step.id in saw]
     result = specification.shown(seen)
-    if dice.random() < 0.3:
-        result = result ^ {dice.randrange(3)} if isinstance(result, set) else dice.randrange(4)
-    return LocalOperation(id=f"r{dice.random()}", action="read", result=result, visible=saw)
+    if rng.random() < 0.3:
+        result = result ^ {rng.randrange(3)} if isinstance(result, set) else rng.randrange(4)
+    return LocalOperation(id=f"r{rng.random()}", action="read", result=result, visible=saw)
 
 
 def as_recorded(step):
@@ -192,10 +192,10 @@ def as_recorded(step):
 @pytest.mark.parametrize("name", SPECIFIED)
 def test_a_checker_says_what_its_paper_says(name):
     specification, checker = SPECIFIED[name]
-    dice, found = Random(name), Counter()
+    rng, found = Random(name), Counter()
     for _ in range(EXECUTIONS):
-        updates = some_updates(dice, specification.actions, dice.randrange(6))
-        steps = [*updates, *(some_read(dice, updates, specification) for _ in range(dice.choice((1, 1, 2))))]
+        updates = some_updates(rng, specification.actions, rng.randrange(6))
+        steps = [*updates, *(some_read(rng, updates, specification) for _ in range(rng.choice((1, 1, 2))))]
         verdict = checker.check(CrdtExecution(tuple(map(as_recorded, steps))))
         assert word(verdict) == ("upheld" if is_right(steps, specification) else "refuted"), steps
         found[word(verdict)] += 1
@@ -237,28 +237,28 @@ def is_a_strong_list(steps):
     return any(suits(order) for order in permutations(step.argument for step in updates if step.action == "insert"))
 
 
-def some_list(dice):
+def some_list(rng):
     """Insertions and deletions by index at replicas that agree about one order, more or less, and what they return."""
     order, steps = [], []
-    is_causal, pending, tells = dice.random() < 0.8, dice.choice((0, 0, 0.3)), dice.choice((0, 0.5, 1))
-    for at in range(dice.randrange(1, 6)):
-        saw = frozenset(step.id for step in steps if dice.random() < 0.6)
+    is_causal, pending, tells = rng.random() < 0.8, rng.choice((0, 0, 0.3)), rng.choice((0, 0.5, 1))
+    for at in range(rng.randrange(1, 6)):
+        saw = frozenset(step.id for step in steps if rng.random() < 0.6)
         if is_causal:
             saw = saw.union(*(step.visible for step in steps if step.id in saw))
         step = LocalOperation(
-            id=at, action="insert", argument="abcde"[at], visible=saw, is_pending=dice.random() < pending
+            id=at, action="insert", argument="abcde"[at], visible=saw, is_pending=rng.random() < pending
         )
         here = list_after(step, steps, order)
-        if here and dice.random() < 0.2:
-            gone = {"action": "delete", "argument": dice.choice(here)}
+        if here and rng.random() < 0.2:
+            gone = {"action": "delete", "argument": rng.choice(here)}
             steps.append(LocalOperation(id=at, visible=saw, is_pending=step.is_pending, **gone))
             continue
-        index = dice.randrange(len(here) + 2)
+        index = rng.randrange(len(here) + 2)
         order.insert(order.index(here[index]) if index < len(here) else len(order), step.argument)
         after = tuple(list_after(step, [*steps, step], order))
-        told = {"result": after} if dice.random() < tells and not step.is_pending else {}
-        if dice.random() < 0.1:
-            index = dice.choice((None, 0, 1, 2))
+        told = {"result": after} if rng.random() < tells and not step.is_pending else {}
+        if rng.random() < 0.1:
+            index = rng.choice((None, 0, 1, 2))
         steps.append(
             LocalOperation(
                 id=at,
@@ -271,40 +271,40 @@ def some_list(dice):
             )
         )
     updates = list(steps)
-    for number in range(dice.randrange(1, 4)):
+    for number in range(rng.randrange(1, 4)):
         read = LocalOperation(
-            id=f"r{number}", action="read", visible=frozenset(each.id for each in updates if dice.random() < 0.8)
+            id=f"r{number}", action="read", visible=frozenset(each.id for each in updates if rng.random() < 0.8)
         )
-        shown = list_after(read, dice.choice(worlds(updates)), order)
-        if dice.random() < 0.15:
-            dice.shuffle(shown)
+        shown = list_after(read, rng.choice(worlds(updates)), order)
+        if rng.random() < 0.15:
+            rng.shuffle(shown)
         steps.append(LocalOperation(id=read.id, action="read", visible=read.visible, result=tuple(shown)))
     return steps
 
 
 def test_the_checker_of_lists_says_what_its_paper_says():
-    dice, found = Random("lists"), Counter()
+    rng, found = Random("lists"), Counter()
     for _ in range(EXECUTIONS):
-        steps = some_list(dice)
+        steps = some_list(rng)
         verdict = StrongList().check(CrdtExecution(tuple(steps)))
         assert word(verdict) == ("upheld" if is_a_strong_list(steps) else "refuted"), steps
         found[verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)] += 1
     assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > EXECUTIONS // 50
 
 
-def a_long_text(dice, size):
+def a_long_text(rng, size):
     """What four people typed and deleted, at replicas that hear from each other now and then; one read in the end."""
     order, steps, saw = [], [], [frozenset()] * 4
     for at in range(size):
-        mine = dice.randrange(4)
-        saw[mine] |= saw[dice.randrange(4)] if dice.random() < 0.3 else frozenset()
-        asked = {"id": at, "visible": saw[mine], "is_pending": dice.random() < 0.2}
+        mine = rng.randrange(4)
+        saw[mine] |= saw[rng.randrange(4)] if rng.random() < 0.3 else frozenset()
+        asked = {"id": at, "visible": saw[mine], "is_pending": rng.random() < 0.2}
         step = LocalOperation(action="insert", argument=at, **asked)
         here = list_after(step, steps, order)
-        if here and dice.random() < 0.4:
-            step = LocalOperation(action="delete", argument=dice.choice(here), **asked)
+        if here and rng.random() < 0.4:
+            step = LocalOperation(action="delete", argument=rng.choice(here), **asked)
         else:
-            index = dice.randrange(len(here) + 1)
+            index = rng.randrange(len(here) + 1)
             order.insert(order.index(here[index]) if index < len(here) else len(order), at)
             step = LocalOperation(action="insert", argument=at, key=index, **asked)
         steps.append(step)

@@ -11,11 +11,11 @@ from msgspec.structs import replace
 
 from upheld import check_linearizability
 from upheld.checkers.linearizability import Linearizable, bounds, engine, search
+from upheld.checkers.linearizability.beam.retreats import Swept
 from upheld.checkers.linearizability.prepare import prepare
 from upheld.checkers.linearizability.reduce import Reducer
 from upheld.checkers.linearizability.repair import Repaired, facts_of, follows
 from upheld.checkers.linearizability.shortcuts import attempts, sweeping
-from upheld.checkers.linearizability.sweeps.retreats import Swept
 from upheld.checkers.linearizability.transitions import outcomes
 from upheld.histories.event import Kind
 from upheld.histories.history import History
@@ -111,11 +111,9 @@ def test_bounds_that_blame_a_right_read(monkeypatch) -> None:
 )
 def test_facts_follow_each_other_as_the_model_has_it(name, size) -> None:
     model, met = MODELS[name](size), set()
-    for dice in map(Random, range(12)):
+    for rng in map(Random, range(12)):
         keys = "xyz" if name == "lru-cache" else [None]
-        calls = [
-            WORKLOADS[name].ask(dice.getrandbits(12), dice.choice(keys), 1 + at, model.initial()) for at in range(5)
-        ]
+        calls = [WORKLOADS[name].ask(rng.getrandbits(12), rng.choice(keys), 1 + at, model.initial()) for at in range(5)]
         case = prepare(Execution(model, [Use(call, 0, 0, 0, Kind.OK) for call in calls], 1).history(), model)
         facts, (shard,) = facts_of(model, [*case.forms], "nothing"), case.shards
         for forms in {*permutations(shard.form.tolist())}:

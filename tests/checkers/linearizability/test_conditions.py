@@ -46,12 +46,12 @@ def test_what_a_crash_cut_off_may_take_effect_later_unless_that_is_strict(text, 
 
 def test_strict_is_linearizable_with_each_crash_taken_for_a_success_or_for_a_failure() -> None:
     met = set()
-    for dice in map(Random, range(60)):
-        calls = [Call("write", None, at) if dice.random() < 0.5 else Call("read") for at in range(7)]
-        ends = [dice.choice((Kind.OK, Kind.INFO)) if call.action == "write" else Kind.OK for call in calls]
-        uses = [Use(call, dice.randrange(3), 0, dice.randrange(2), end) for call, end in zip(calls, ends, strict=True)]
+    for rng in map(Random, range(60)):
+        calls = [Call("write", None, at) if rng.random() < 0.5 else Call("read") for at in range(7)]
+        ends = [rng.choice((Kind.OK, Kind.INFO)) if call.action == "write" else Kind.OK for call in calls]
+        uses = [Use(call, rng.randrange(3), 0, rng.randrange(2), end) for call, end in zip(calls, ends, strict=True)]
         execution = Execution(Register(), uses, 3)
-        told = execution.mutated(dice.randrange(99)) if execution.lies() else execution.history()
+        told = execution.mutated(rng.randrange(99)) if execution.lies() else execution.history()
         ways = (
             [replace(each, kind=kind) for kind in (Kind.OK, Kind.FAIL)] if each.kind is Kind.INFO else [each]
             for each in told
@@ -138,10 +138,10 @@ def has_classes(left, held=()) -> bool:
 
 def test_set_linearizability_lets_takes_at_the_same_time_get_one_element() -> None:
     met = set()
-    for dice in map(Random, range(60)):
+    for rng in map(Random, range(60)):
         calls = [Call("enqueue", None, at) if at in {0, 3} else Call("dequeue") for at in range(6)]
-        events = Execution(Queue(), [Use(call, *dice.choices(range(3), k=3)) for call in calls], 3).history()
-        is_changed = [(each.kind, each.action) == (Kind.OK, "dequeue") and dice.random() < 0.3 for each in events]
+        events = Execution(Queue(), [Use(call, *rng.choices(range(3), k=3)) for call in calls], 3).history()
+        is_changed = [(each.kind, each.action) == (Kind.OK, "dequeue") and rng.random() < 0.3 for each in events]
         told = History.of_events(replace(each, value=0) if is_changed[each.index] else each for each in events)
         words = tuple(word(check_linearizability(told, "queue", condition=each)) for each in ("set", None))
         assert (words[0] == "upheld") == has_classes(told.operations)

@@ -7,7 +7,7 @@ from random import Random
 import numpy as np
 import pytest
 
-from upheld.checkers.linearizability.direct.parts import split_texts, split_texts_twin
+from upheld.checkers.linearizability.monitors.parts import split_texts, split_texts_twin
 
 
 def split(parts: list[str], texts: list[str]) -> list[list[str]] | None:
@@ -49,11 +49,11 @@ def test_nobody_can_tell_parts_that_begin_with_another(parts: list[str]) -> None
 
 
 def test_both_engines_take_random_texts_apart_alike() -> None:
-    dice = Random(7)
+    rng = Random(7)
     for _ in range(300):
-        parts = sorted({"".join(dice.choices("abü", k=dice.randint(1, 4))) for _ in range(dice.randint(1, 5))})
+        parts = sorted({"".join(rng.choices("abü", k=rng.randint(1, 4))) for _ in range(rng.randint(1, 5))})
         texts = sorted(
-            {"".join(dice.choices([*parts, "ab"], k=dice.randint(0, 6))) for _ in range(6)}, key=lambda _: dice.random()
+            {"".join(rng.choices([*parts, "ab"], k=rng.randint(0, 6))) for _ in range(6)}, key=lambda _: rng.random()
         )
         split(parts, [text for text in texts if text not in parts])
 

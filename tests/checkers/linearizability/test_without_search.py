@@ -9,8 +9,8 @@ import pytest
 
 from upheld import read_history
 from upheld.checkers.linearizability import Linearizable, fault_in
-from upheld.checkers.linearizability.direct import ALGORITHMS, register
-from upheld.checkers.linearizability.direct.operations import Core, Linearization
+from upheld.checkers.linearizability.monitors import ALGORITHMS, register
+from upheld.checkers.linearizability.monitors.operations import Core, Linearization
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.history import History
 from upheld.histories.notation import parse

@@ -81,38 +81,38 @@ def has_cycle(pairs: Pairs, nodes: Iterable[int]) -> bool:
 
 def a_history(seed: int, *, transactions: bool = False, cas: bool = False, most: int = 9) -> History:
     """Reads and writes of two to four sessions; one in five writes is never completed."""
-    dice = random.Random(seed)
-    sessions, keys = dice.randint(2, 4), "xyz"[: dice.randint(2, 3)]
+    rng = random.Random(seed)
+    sessions, keys = rng.randint(2, 4), "xyz"[: rng.randint(2, 3)]
     written: dict[str, list[int]] = {key: [] for key in keys}
     plan: list[tuple[int, list[list[object]]]] = []
     value = 0
-    for _ in range(dice.randint(4, most)):
-        size = dice.randint(1, 3) if transactions else 1
+    for _ in range(rng.randint(4, most)):
+        size = rng.randint(1, 3) if transactions else 1
         steps: list[list[object]] = []
-        for key in dice.sample(keys, min(size, len(keys))):
-            if dice.random() < 0.45:
+        for key in rng.sample(keys, min(size, len(keys))):
+            if rng.random() < 0.45:
                 value += 1
                 written[key].append(value)
                 steps.append(["w", key, value])
             else:
                 steps.append(["r", key, None])
-            if cas and steps[-1][0] == "r" and dice.random() < 0.3:
+            if cas and steps[-1][0] == "r" and rng.random() < 0.3:
                 value += 1
                 written[key].append(value)
                 steps.append(["w", key, value])
-        plan.append((dice.randrange(sessions), steps))
-    return parse("".join(_told(number, session, steps, written, dice) for number, (session, steps) in enumerate(plan)))
+        plan.append((rng.randrange(sessions), steps))
+    return parse("".join(_told(number, session, steps, written, rng) for number, (session, steps) in enumerate(plan)))
 
 
 def _told(
-    number: int, session: int, steps: list[list[object]], written: dict[str, list[int]], dice: random.Random
+    number: int, session: int, steps: list[list[object]], written: dict[str, list[int]], rng: random.Random
 ) -> str:
     own = {step[1]: step[2] for step in steps if step[0] == "w"}
     for step in steps:
         if step[0] == "r":
             choices = [value for value in written[str(step[1])] if value != own.get(step[1])]
-            step[2] = dice.choice([None, *choices, *choices, *choices])
-    is_pending = all(step[0] == "w" for step in steps) and dice.random() < 0.2
+            step[2] = rng.choice([None, *choices, *choices, *choices])
+    is_pending = all(step[0] == "w" for step in steps) and rng.random() < 0.2
     text = str(steps).replace("'", '"').replace("None", "null")
     end = "" if is_pending else f"{number} ok txn {text} session={session}\n"
     return f"{number} invoke txn {text} session={session}\n{end}"

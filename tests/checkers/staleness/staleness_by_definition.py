@@ -109,26 +109,26 @@ def is_safe_read(read: Op, operations: Sequence[Op]) -> bool:
 # --- small histories of one register
 
 
-def random_history(dice: random.Random, size: int) -> str:
+def random_history(rng: random.Random, size: int) -> str:
     """Text of three processes that write distinct values and read what was written, null, or what will be written."""
     lines: list[str] = []
     waiting: dict[int, int | None] = {}
     begun = written = time = 0
     while begun < size or waiting:
-        time += dice.choice((0, 1, 1, 2, 5))
-        process = dice.randrange(3)
+        time += rng.choice((0, 1, 1, 2, 5))
+        process = rng.randrange(3)
         if process in waiting:
-            lines.append(f"{_completion(dice, process, waiting.pop(process), written)} time={time}")
+            lines.append(f"{_completion(rng, process, waiting.pop(process), written)} time={time}")
         elif begun < size:
             begun += 1
-            written += (writes := dice.random() < 0.5)
+            written += (writes := rng.random() < 0.5)
             waiting[process] = written if writes else None
             lines.append(f"{process} invoke {f'write {written}' if writes else 'read'} time={time}")
     return "\n".join(lines) + "\n"
 
 
-def _completion(dice: random.Random, process: int, value: int | None, written: int) -> str:
+def _completion(rng: random.Random, process: int, value: int | None, written: int) -> str:
     if value is not None:
-        return f"{process} {'ok' if dice.random() < 0.85 else 'info'} write"
-    seen = dice.randrange(-1, written + (dice.random() < 0.05)) + 1
+        return f"{process} {'ok' if rng.random() < 0.85 else 'info'} write"
+    seen = rng.randrange(-1, written + (rng.random() < 0.05)) + 1
     return f"{process} ok read {seen or 'null'}"

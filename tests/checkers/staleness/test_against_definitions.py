@@ -102,8 +102,8 @@ def stands(history: History, verdict: Verdict) -> None:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_verdicts_are_those_of_the_definitions(seed: int) -> None:
-    dice = random.Random(seed)
-    must_agree(parse(defined.random_history(dice, dice.randint(2, LARGEST))))
+    rng = random.Random(seed)
+    must_agree(parse(defined.random_history(rng, rng.randint(2, LARGEST))))
 
 
 @settings(max_examples=60, deadline=None)
@@ -115,8 +115,8 @@ def test_verdicts_are_those_of_the_definitions_wherever_hypothesis_looks(history
 def test_the_sample_has_all_that_is_to_be_told_apart() -> None:
     seen: set[Any] = set()
     for seed in SEEDS:
-        dice = random.Random(seed)
-        for model, verdict in decide(parse(defined.random_history(dice, dice.randint(2, LARGEST))), ALL).items():
+        rng = random.Random(seed)
+        for model, verdict in decide(parse(defined.random_history(rng, rng.randint(2, LARGEST))), ALL).items():
             kind = verdict.anomaly.kind if isinstance(verdict, Refuted) else ""
             bounded = verdict.evidence.get("k", verdict.evidence.get("delta_ns", verdict.evidence.get("t_ns", 0)))
             seen.add((model, kind, min(bounded, 3)))

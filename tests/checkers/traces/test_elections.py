@@ -75,20 +75,20 @@ class Cluster:
     """Three nodes, a network that loses a tenth of all messages, and steps in any order."""
 
     def __init__(self, seed: int, bug: str = "", steps: int = 400) -> None:
-        dice = Random(seed)
+        rng = Random(seed)
         self.log: list[dict[str, Any]] = []
         self.network: list[tuple[int, tuple[str, int, int]]] = []
         nodes = [Node(self, name, bug) for name in range(3)]
         for _ in range(steps):
-            match dice.random():
+            match rng.random():
                 case luck if luck < 0.04:
-                    dice.choice(nodes).stand()
+                    rng.choice(nodes).stand()
                 case luck if luck < 0.07:
-                    node = dice.choice(nodes)
+                    node = rng.choice(nodes)
                     node.start()
                     node.log("restart")
                 case luck if self.network:
-                    to, (kind, term, sender) = self.network.pop(dice.randrange(len(self.network)))
+                    to, (kind, term, sender) = self.network.pop(rng.randrange(len(self.network)))
                     if luck < 0.9:
                         (nodes[to].on_ask if kind == "ask" else nodes[to].on_grant)(term, sender)
 

@@ -10,7 +10,7 @@ from upheld import read_history
 from upheld.harness.maelstrom.services import SeqKv
 from upheld.harness.maelstrom.topologies import neighbours
 from upheld.harness.maelstrom.workloads import WORKLOADS
-from upheld.harness.randomness import Luck, stream
+from upheld.harness.randomness import SeededRng, stream
 from upheld.impl.node import Context
 
 
@@ -28,7 +28,7 @@ def test_on_lww_kv_the_same_node_is_refuted(workload, maelstrom, program):
 
 
 def test_a_read_of_seq_kv_may_be_stale_but_never_goes_back_nor_misses_an_own_write():
-    service = SeqKv(Context("seq-kv", (), None, Luck(stream(0, "dice"))))
+    service = SeqKv(Context("seq-kv", (), None, SeededRng(stream(0, "dice"))))
     seen = []
     for value in range(100):
         service.answer("n0", "x", {"type": "write", "value": value})

@@ -19,9 +19,9 @@ def post(name: str, *, at_ns: int = 0) -> Post:
 
 
 def node(name: str = "n1", stored: dict[Any, Any] | None = None) -> FeedNode:
-    dice: Any = SimpleNamespace(below=lambda n: 0)
+    rng: Any = SimpleNamespace(below=lambda n: 0)
     clock: Any = None
-    return FeedNode(Context(id=name, peers=NODES, clock=clock, dice=dice, stored=stored or {}, settings=SETTINGS))
+    return FeedNode(Context(id=name, peers=NODES, clock=clock, dice=rng, stored=stored or {}, settings=SETTINGS))
 
 
 def with_posts(*names: str) -> FeedNode:
@@ -41,8 +41,8 @@ class Clock:
 
 
 def client(clock: Clock) -> FeedClient:
-    dice: Any = SimpleNamespace(choice=lambda options: options[0])
-    return FeedClient(Context(id="c0", peers=NODES, clock=clock, dice=dice, settings=SETTINGS))
+    rng: Any = SimpleNamespace(choice=lambda options: options[0])
+    return FeedClient(Context(id="c0", peers=NODES, clock=clock, dice=rng, settings=SETTINGS))
 
 
 def read(front: FeedClient, *, silences: int, user: str = "ann") -> RecordingOutbox:

@@ -16,9 +16,9 @@ SETTINGS = {"anti_entropy_ns": 100, "waiting_max": 2, "batch_max": 3}
 
 def node(name: str = "n1", stored: dict[Any, Any] | None = None) -> ChatNode:
     clock: Any = SimpleNamespace(wall_ns=lambda: 7, monotonic_ns=lambda: 7)
-    dice: Any = SimpleNamespace(below=lambda n: 0)
+    rng: Any = SimpleNamespace(below=lambda n: 0)
     return ChatNode(
-        Context(id=name, peers=("n1", "n2", "n3"), clock=clock, dice=dice, stored=stored or {}, settings=SETTINGS)
+        Context(id=name, peers=("n1", "n2", "n3"), clock=clock, dice=rng, stored=stored or {}, settings=SETTINGS)
     )
 
 

@@ -14,9 +14,9 @@ from upheld.impl.node import Context, Effect, Error, Invocation, RecordingOutbox
 
 def client(retry_ns: int = 100) -> ChatClient:
     clock: Any = SimpleNamespace(wall_ns=lambda: 0, monotonic_ns=lambda: 0)
-    dice: Any = SimpleNamespace(choice=lambda options: options[-1])
+    rng: Any = SimpleNamespace(choice=lambda options: options[-1])
     settings = {"retry_ns": retry_ns}
-    return ChatClient(Context(id="c0", peers=("n1", "n2"), clock=clock, dice=dice, settings=settings))
+    return ChatClient(Context(id="c0", peers=("n1", "n2"), clock=clock, dice=rng, settings=settings))
 
 
 def invoke(chat: ChatClient, action: str, argument: Any = None, *, node: str = "") -> RecordingOutbox:

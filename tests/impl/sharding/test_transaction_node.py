@@ -32,8 +32,8 @@ def node(name: str = "n1", stored: Any = None) -> TransactionNode:
     """A node of two, which starts with this disk: n1 has the even keys."""
     clock: Any = SimpleNamespace(monotonic_ns=lambda: 0)
     settings = {"retry_ns": 100, "vote_ns": 300}
-    dice: Any = None
-    context = Context(id=name, peers=("n1", "n2"), clock=clock, dice=dice, stored=stored or {}, settings=settings)
+    rng: Any = None
+    context = Context(id=name, peers=("n1", "n2"), clock=clock, dice=rng, stored=stored or {}, settings=settings)
     made = TransactionNode(context)
     made.on_start(RecordingOutbox())
     return made

@@ -18,9 +18,9 @@ class Front:
     """The object in front of the master n1 and the slaves n2 and n3."""
 
     def __init__(self) -> None:
-        dice: Any = SimpleNamespace(below=lambda n: 0)
+        rng: Any = SimpleNamespace(below=lambda n: 0)
         clock: Any = SimpleNamespace()
-        self.code = ProductCatalog(Context(id="c0", peers=("n1", "n2", "n3"), clock=clock, dice=dice))
+        self.code = ProductCatalog(Context(id="c0", peers=("n1", "n2", "n3"), clock=clock, dice=rng))
         self.out = RecordingOutbox()
 
     def ask(self, action: str, key: str, argument: Any = None) -> None:

@@ -22,7 +22,7 @@ class Bench:
     def __init__(self, *, synchronous: bool = True) -> None:
         self.now = 0
         clock: Any = SimpleNamespace(monotonic_ns=lambda: self.now, wall_ns=lambda: self.now)
-        dice: Any = SimpleNamespace(below=lambda n: 0)
+        rng: Any = SimpleNamespace(below=lambda n: 0)
         settings = {
             "election_min_ns": 50 * MS,
             "election_max_ns": 80 * MS,
@@ -31,7 +31,7 @@ class Bench:
             "pre_vote": False,
             "synchronous": synchronous,
         }
-        self.node = Catalog(Context(id="n1", peers=("n1", "n2", "n3"), clock=clock, dice=dice, settings=settings))
+        self.node = Catalog(Context(id="n1", peers=("n1", "n2", "n3"), clock=clock, dice=rng, settings=settings))
         self.node.on_start(RecordingOutbox())
 
     def tell(self, sender: str, message: Message) -> list[tuple[str, Message]]:

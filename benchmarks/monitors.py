@@ -1,0 +1,111 @@
+"""How fast histories are decided without a search, and how that grows with their length.
+
+    python benchmarks/monitors.py [OBJECT ...] [--operations 100000 1000000] [--clients 8 64] [--pending 0]
+
+Makes the histories of each row in a process of its own, and decides them in turn, so that a busy machine slows all alike. The table
+has the processor time from events in memory to a verdict with its witness: the median of nine, since a short run is more likely than
+a long one to be the best by luck. Beside it stands how many times as much the longer histories need, and by how much the peak of memory
+rises for the longest.
+"""
+
+from __future__ import annotations
+
+import argparse
+import gc
+import tempfile
+import time
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+from statistics import median
+from typing import Any, Final
+
+from honest import SUBJECTS, honest
+
+from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.verdict import Upheld
+from upheld.histories.files import read_history
+from upheld.histories.history import History
+from upheld.specs.generation import Order, generate
+from upheld.specs.model import Model
+from upheld.specs.objects.registry import MODELS
+
+REPEATS: Final = 9
+GENERATED: Final = (
+    *("register", "queue", "stack", "priority-queue", "bag"),
+    *("mutex", "semaphore", "unique-ids"),
+)
+OBJECTS: Final = (*GENERATED, *SUBJECTS)
+
+
+def made(name: str, operations: int, clients: int, pending: int) -> tuple[Model[Any], History]:
+    """A right history, and what it is held against."""
+    if name in SUBJECTS:
+        subject = SUBJECTS[name](operations)
+        return subject.model, honest(subject, operations, clients, pending)
+    order = Order(model=name, operations=operations, processes=clients, keys=1, pending=pending / operations)
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder, "history.jsonl")
+        with path.open("wb") as file:
+            file.writelines(generate(order))
+        return MODELS[name](), read_history(path)
+
+
+def measured(name: str, lengths: Sequence[int], clients: int, pending: int) -> tuple[list[float], float]:
+    """The processor time in seconds that it takes to decide such a history of each length, and the memory in MB."""
+    cases = [made(name, operations, clients, pending) for operations in lengths]
+    gc.collect()
+    Path("/proc/self/clear_refs").write_text("5")  # the peak is counted from here
+    before = peak()
+    rounds = [[seconds(name, *case) for case in cases] for _ in range(REPEATS)]
+    return [*map(median, zip(*rounds, strict=True))], peak() - before
+
+
+def seconds(name: str, model: Model[Any], history: History) -> float:
+    """The processor time of one verdict."""
+    fresh = History(history.columns, header=history.header)
+    began = time.process_time()
+    verdict = Linearizable(model).check(fresh)
+    taken = time.process_time() - began
+    if not isinstance(verdict, Upheld) or "search" in verdict.method:
+        raise SystemExit(f"{name} was not decided without a search: {verdict.method}")
+    return taken
+
+
+def peak() -> float:
+    """The most memory that this process has had, in MB."""
+    lines = Path("/proc/self/status").read_text().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) / 1024
+
+
+def cells(name: str, clients: int, options: argparse.Namespace) -> Iterator[str]:
+    """The row of an object and a number of clients."""
+    yield from (name, str(clients))
+    with ProcessPoolExecutor(1) as alone:
+        (shortest, *others), megabytes = alone.submit(
+            measured, name, options.operations, clients, options.pending
+        ).result()
+    yield f"{shortest:.2f} s"
+    yield from (f"{taken:.2f} s {taken / shortest:5.1f} x" for taken in others)
+    yield f"{megabytes:.0f} MB"
+
+
+def main() -> None:
+    """Decide histories of each length, and print the table."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("objects", nargs="*", metavar="OBJECT", help=f"of {', '.join(OBJECTS)}; all by default")
+    parser.add_argument("--operations", type=int, nargs="+", default=[100_000, 1_000_000], help="shortest first")
+    parser.add_argument("--clients", type=int, nargs="+", default=[8, 64])
+    parser.add_argument("--pending", type=int, default=0, help="so many operations never complete")
+    options = parser.parse_intermixed_args()
+    widths = (15, 8, *(17 for _ in options.operations), 8)
+    heads = ("object", "clients", *(f"{count:,} operations" for count in options.operations), "memory")
+    print(*(head.rjust(width) for head, width in zip(heads, widths, strict=True)))
+    for name in options.objects or OBJECTS:
+        for clients in options.clients:
+            row = cells(name, clients, options)
+            print(*(cell.rjust(width) for cell, width in zip(row, widths, strict=True)), flush=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,51 @@
+//! What stands in the algorithms wherever one can be changed. Each place asks whether its mutant is the one that is wanted,
+//! but only where that would make a difference.
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+
+use crate::monitors::Operations;
+
+pub const ORIGINAL: usize = usize::MAX;
+pub static WANTED: AtomicUsize = AtomicUsize::new(ORIGINAL);
+/// The mutants that have asked.
+pub static ASKED: [AtomicBool; 1 << 13] = [const { AtomicBool::new(false) }; 1 << 13];
+
+#[inline]
+pub fn on(mutant: usize) -> bool {
+    ASKED[mutant].store(true, Relaxed);
+    WANTED.load(Relaxed) == mutant
+}
+
+#[inline]
+pub fn either<Thing: PartialEq>(mutant: usize, original: Thing, changed: Thing) -> Thing {
+    if original != changed && on(mutant) {
+        changed
+    } else {
+        original
+    }
+}
+
+/// `min` and `max`, of which one mutant forgets the other value, and the next one this.
+pub trait Bounded: Ord + Copy {
+    fn switched_min(self, mutant: usize, other: Self) -> Self {
+        bound(mutant, self.min(other), [self, other])
+    }
+
+    fn switched_max(self, mutant: usize, other: Self) -> Self {
+        bound(mutant, self.max(other), [self, other])
+    }
+}
+
+fn bound<Thing: Ord + Copy>(mutant: usize, original: Thing, sides: [Thing; 2]) -> Thing {
+    let other = usize::from(original == sides[0]);
+    either(mutant + other, original, sides[other])
+}
+
+impl<Thing: Ord + Copy> Bounded for Thing {}
+
+impl Operations {
+    #[inline]
+    pub fn switched_is_pending(&self, mutant: usize, operation: usize) -> bool {
+        either(mutant, self.is_pending(operation), false)
+    }
+}

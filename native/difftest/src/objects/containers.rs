@@ -1,0 +1,102 @@
+//! Containers, which differ in what they hand out next.
+
+use std::ops::Range;
+
+use crate::dice::Dice;
+use crate::monitors::containers::contents::{ADD, LOOK, TAKE};
+use crate::monitors::{Operations, NULL};
+use crate::object::{Call, Object, Told};
+
+#[derive(Clone, PartialEq)]
+pub enum Container {
+    Bag,
+    PriorityQueue,
+    Queue,
+    Stack,
+}
+
+impl Container {
+    /// The places of the elements that may be next, among those that wait.
+    fn next(&self, waiting: &[u32]) -> Range<usize> {
+        match self {
+            Self::Queue => 0..1,
+            Self::Stack => waiting.len() - 1..waiting.len(),
+            _ => 0..waiting.partition_point(|&each| self.rank(each) == self.rank(waiting[0])),
+        }
+    }
+
+    /// Where an element stands in a priority queue; some have the same rank.
+    fn rank(&self, element: u32) -> u32 {
+        if *self == Self::PriorityQueue {
+            element * 3 % 5
+        } else {
+            0
+        }
+    }
+}
+
+impl Object for Container {
+    /// What waits: in the order in which it came where that matters, and else by rank.
+    type State = Vec<u32>;
+
+    fn outcomes(&self, state: &Vec<u32>, call: Call) -> Vec<(Vec<u32>, u32)> {
+        if call.deed == ADD {
+            let mut after = [&state[..], &[call.first]].concat();
+            if matches!(self, Self::Bag | Self::PriorityQueue) {
+                after.sort_by_key(|&each| (self.rank(each), each));
+            }
+            return vec![(after, NULL)];
+        }
+        if state.is_empty() {
+            return vec![(vec![], NULL)];
+        }
+        let after =
+            |at: usize| if call.deed == LOOK { state.clone() } else { [&state[..at], &state[at + 1..]].concat() };
+        self.next(state).map(|at| (after(at), state[at])).collect()
+    }
+
+    fn draw(&self, dice: &mut Dice, state: &Vec<u32>, fresh: u32) -> Call {
+        let looks = if fresh % 3 == 0 { 40 } else { 10 };
+        let deed = if dice.chance(if state.len() < 2 { 60 } else { 40 }) {
+            ADD
+        } else if dice.chance(looks) {
+            LOOK
+        } else {
+            TAKE
+        };
+        let is_odd = fresh == 4 && dice.chance(1); // null, or an element that may have come before
+        let first = if deed != ADD {
+            0
+        } else if is_odd {
+            dice.below(fresh)
+        } else {
+            fresh
+        };
+        Call { deed, first, second: self.rank(first) }
+    }
+
+    fn lie(&self, dice: &mut Dice, call: Call) -> u32 {
+        if call.deed == ADD && dice.chance(95) {
+            NULL
+        } else {
+            dice.below(8)
+        }
+    }
+
+    fn tells(&self, _deed: u8) -> [Told; 3] {
+        [Told::Value, Told::Number, Told::Value]
+    }
+
+    fn open_max(&self) -> u64 {
+        1
+    }
+
+    /// What only shows something changes nothing, and elements know nothing of each other.
+    fn is_apart(&self, operations: &Operations, each: usize, core: &[u32]) -> bool {
+        let element =
+            |each: usize| if operations.deed[each] == ADD { operations.first[each] } else { operations.answer[each] };
+        let is_told = !operations.is_pending(each) || operations.deed[each] == ADD;
+        let is_pure = operations.deed[each] == LOOK || element(each) == NULL;
+        is_told && (is_pure || core.iter().all(|&other| element(other as usize) != element(each)))
+    }
+}

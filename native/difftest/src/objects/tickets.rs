@@ -1,0 +1,20 @@
+//! A dispenser of tickets: each answer is one more than the one before.
+
+use crate::dice::Dice;
+use crate::monitors::tickets;
+use crate::object::{Call, Object};
+
+#[derive(Clone)]
+pub struct Tickets;
+
+impl Object for Tickets {
+    type State = u32;
+
+    fn outcomes(&self, &next: &u32, call: Call) -> Vec<(u32, u32)> {
+        vec![(next + u32::from(call.deed == tickets::TAKE), next)]
+    }
+
+    fn draw(&self, dice: &mut Dice, _: &Self::State, _fresh: u32) -> Call {
+        Call { deed: if dice.chance(70) { tickets::TAKE } else { tickets::LOOK }, first: 0, second: 0 }
+    }
+}

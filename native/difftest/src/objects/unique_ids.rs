@@ -1,0 +1,27 @@
+//! A few ids, each of which is given out once. They are the bits of a number.
+
+use crate::dice::Dice;
+use crate::monitors::unique_ids::TAKE;
+use crate::object::{Call, Object};
+
+#[derive(Clone)]
+pub struct UniqueIds;
+
+const IDS: u32 = 7;
+
+impl Object for UniqueIds {
+    type State = u32;
+
+    /// A call may come to nothing, and is never answered then.
+    fn outcomes(&self, &given: &u32, _: Call) -> Vec<(u32, u32)> {
+        (0..IDS).filter(|id| given >> id & 1 == 0).map(|id| (given | 1 << id, id)).chain([(given, IDS)]).collect()
+    }
+
+    fn waits(&self, answer: u32) -> bool {
+        answer == IDS
+    }
+
+    fn draw(&self, _: &mut Dice, _: &u32, _fresh: u32) -> Call {
+        Call { deed: TAKE, first: 0, second: 0 }
+    }
+}

@@ -1,0 +1,69 @@
+//! Linearizability without a search, as Python sees it.
+
+use numpy::{IntoPyArray, PyArray1, PyReadonlyArray1};
+use pyo3::exceptions::PyKeyError;
+use pyo3::prelude::*;
+
+use super::{are_below, check, Integers, Narrow};
+use crate::monitors::history::{decide, History, Verdict};
+use crate::monitors::ALGORITHMS;
+
+/// What was given, likewise, and answered; see `monitors::history`.
+type Told<'py> = (Narrow<'py>, Narrow<'py>, Narrow<'py>);
+/// The places where operations began and ended, and which of them failed.
+type Spans<'py> = (Integers<'py>, Integers<'py>, PyReadonlyArray1<'py, bool>);
+/// Rows, and the one that ended with the first impossible event; neither where the algorithm leaves it open.
+type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
+
+/// Decides every object without the interpreter: (order, None), (core, event) or (None, None) for each; None for an
+/// order that the object does not follow, which only a wrong algorithm finds.
+#[pyfunction]
+pub fn decide_directly<'py>(
+    py: Python<'py>,
+    algorithm: &str,
+    objects: (Narrow<'py>, usize),
+    deed: PyReadonlyArray1<'py, u8>,
+    told: Told<'py>,
+    spans: Spans<'py>,
+    lists: (Narrow<'py>, Integers<'py>, usize, u32),
+) -> PyResult<Vec<Option<Answer<'py>>>> {
+    let known = ALGORITHMS.iter().find(|(name, _)| *name == algorithm);
+    let (_, algorithm) = known.ok_or_else(|| PyKeyError::new_err(algorithm.to_owned()))?;
+    let ((object, objects), (first, second, answer)) = (&objects, &told);
+    let ((began, ended, failed), (elements, starts, values, size)) = (&spans, &lists);
+    let (objects, values, size) = (*objects, *values, *size);
+    let history = History {
+        object: object.as_slice()?,
+        deed: deed.as_slice()?,
+        first: first.as_slice()?,
+        second: second.as_slice()?,
+        answer: answer.as_slice()?,
+        began: began.as_slice()?,
+        ended: ended.as_slice()?,
+        failed: failed.as_slice()?,
+        values,
+        lists: (elements.as_slice()?, starts.as_slice()?),
+        size,
+    };
+    let count = history.object.len();
+    let columns = [history.first, history.second, history.answer];
+    check(columns.iter().all(|column| column.len() == count))?;
+    check([history.deed.len(), history.began.len(), history.ended.len(), history.failed.len()] == [count; 4])?;
+    check(count < u32::MAX as usize / 2 && are_below(objects, history.object))?;
+    let (elements, starts) = history.lists;
+    check(starts.first() == Some(&0) && starts.last() == Some(&(elements.len() as i64)) && starts.is_sorted())?;
+    let most = (values + starts.len() - 1) as i64;
+    check(values > 0 && columns.iter().all(|column| column.iter().all(|&told| i64::from(told) < most)))?;
+    check(are_below(values, elements) && history.began.is_sorted())?;
+    let found = py.detach(|| decide(&history, objects, *algorithm));
+    Ok(found.into_iter().map(|verdict| answered(py, verdict)).collect())
+}
+
+fn answered(py: Python<'_>, verdict: Verdict) -> Option<Answer<'_>> {
+    match verdict {
+        Verdict::Order(order) => Some((Some(order.into_pyarray(py)), None)),
+        Verdict::Refuted { event, core } => Some((Some(core.into_pyarray(py)), Some(event))),
+        Verdict::Open => Some((None, None)),
+        Verdict::Wrong => None,
+    }
+}

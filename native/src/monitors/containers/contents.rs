@@ -1,0 +1,162 @@
+//! What all containers have in common: `ADD` puts an element in, `TAKE` takes one out, `LOOK` shows one and leaves it there.
+//! The last two answer null where there is none.
+//!
+//! No element is added twice, so that an answer tells which one was meant. All that is known of an element are the windows in
+//! which it came and went. It is certainly inside between them: after the last moment of the one, before the first of the other.
+
+use super::moments::{Moments, Window};
+use crate::monitors::{Decision, Operations, NEVER, NULL};
+
+pub const ADD: u8 = 0;
+pub const TAKE: u8 = 1;
+pub const LOOK: u8 = 2;
+
+#[derive(Clone, Copy)]
+pub struct Element {
+    /// The operation that added it, and the one that took it; NEVER where nobody is known to have.
+    pub adder: u32,
+    pub taker: u32,
+    /// What was given with it: in a priority queue lower ones go first.
+    pub rank: u32,
+    pub added: Window,
+    pub taken: Window,
+    /// The moment by which somebody has seen it, be it to take it.
+    pub seen: u32,
+}
+
+pub struct Contents {
+    pub moments: Moments,
+    /// In the order in which their additions began.
+    pub elements: Vec<Element>,
+    /// The number of each by its code.
+    element_of: Vec<u32>,
+    /// Operations that looked at an element: those of each from its place in `starts`, in the order of their beginnings.
+    looks: Vec<u32>,
+    starts: Vec<u32>,
+    /// Operations that found nothing.
+    pub vain: Vec<u32>,
+    /// Operations that may have taken something: nobody heard the answer.
+    pub unheard: Vec<u32>,
+}
+
+impl Contents {
+    /// What the answers tell of each element; or the decision, where they do not tell it, or contradict each other at once.
+    pub fn of(operations: &Operations) -> Result<Self, Decision> {
+        let moments = Moments::of(operations);
+        let (mut elements, element_of) = added(operations, &moments)?;
+        let (mut looks, mut vain, mut unheard) = (vec![], vec![], vec![]);
+        for each in (0..operations.len()).filter(|&each| operations.deed[each] != ADD) {
+            let (number, answer) = (each as u32, operations.answer[each]);
+            if operations.is_pending(each) {
+                unheard.extend((operations.deed[each] == TAKE).then_some(number));
+            } else if answer == NULL {
+                vain.push(number);
+            } else {
+                let element = element_of.get(answer as usize).filter(|&&element| element != NEVER);
+                let &element = element.ok_or_else(|| Decision::Core(vec![number]))?;
+                if operations.deed[each] == LOOK {
+                    looks.push((element as usize, number));
+                } else {
+                    elements[element as usize].goes(number, moments.windows[each])?;
+                }
+            }
+        }
+        let (looks, starts) = crate::parted::parted(looks.iter().copied(), elements.len());
+        let mut this = Self { moments, elements, element_of, looks, starts, vain, unheard };
+        for element in 0..this.elements.len() {
+            this.take(element, this.elements[element].taker, this.elements[element].taken);
+            this.contradiction(element).map_or(Ok(()), Err)?;
+        }
+        Ok(this)
+    }
+
+    pub fn looks(&self, element: usize) -> &[u32] {
+        &self.looks[self.starts[element] as usize..self.starts[element + 1] as usize]
+    }
+
+    /// Says who took an element, and when; then it came before anybody saw it, and went when nobody would see it any more.
+    pub fn take(&mut self, element: usize, taker: u32, taken: Window) {
+        let window = |&look: &u32| self.moments.windows[look as usize];
+        let (looks, this) = (self.looks(element), self.elements[element]);
+        let seen = looks.iter().map(|look| window(look).last).min().map_or(taken.last, |seen| seen.min(taken.last));
+        let last_look = looks.last().map_or(0, |look| window(look).first);
+        self.elements[element] = Element {
+            taker,
+            added: Window { first: this.added.first, last: this.added.last.min(seen) },
+            taken: Window { first: taken.first.max(last_look).max(this.added.first), last: taken.last },
+            seen,
+            ..this
+        };
+    }
+
+    /// Somebody saw an element before it came, or after it had gone.
+    fn contradiction(&self, element: usize) -> Option<Decision> {
+        let Element { adder, taker, added, taken, seen, .. } = self.elements[element];
+        if taken.first > taken.last {
+            let last = self.looks(element).last().copied();
+            return Some(Decision::core([adder, taker].into_iter().chain(last).collect()));
+        }
+        (seen < added.first).then(|| Decision::core(vec![adder, self.moments.ends[seen as usize]]))
+    }
+
+    /// All operations on an element.
+    pub fn story(&self, element: u32) -> impl Iterator<Item = u32> + '_ {
+        [self.elements[element as usize].adder].into_iter().chain(self.shows(element).map(|(show, _)| show))
+    }
+
+    /// The operations that show an element, the one that takes it last, each with the moments at which it is there for them.
+    pub fn shows(&self, element: u32) -> impl Iterator<Item = (u32, Window)> + Clone + '_ {
+        let Element { taker, added, taken, .. } = self.elements[element as usize];
+        let window = move |&look: &u32| {
+            let Window { first, last } = self.moments.windows[look as usize];
+            (look, Window { first: first.max(added.first), last: last.min(taken.last) })
+        };
+        let take = Some((taker, taken)).filter(|&(taker, _)| taker != NEVER);
+        self.looks(element as usize).iter().map(window).chain(take)
+    }
+
+    /// The element that an operation adds, takes or shows.
+    pub fn element(&self, operations: &Operations, operation: u32) -> Option<u32> {
+        let each = operation as usize;
+        let code = if operations.deed[each] == ADD { operations.first[each] } else { operations.answer[each] };
+        self.element_of.get(code as usize).copied().filter(|&element| element != NEVER)
+    }
+}
+
+impl Element {
+    fn goes(&mut self, taker: u32, taken: Window) -> Result<(), Decision> {
+        if self.taker != NEVER {
+            return Err(Decision::core(vec![self.adder, self.taker, taker]));
+        }
+        (self.taker, self.taken) = (taker, taken);
+        Ok(())
+    }
+}
+
+/// The elements as they came, and the number of each by its code.
+fn added(operations: &Operations, moments: &Moments) -> Result<(Vec<Element>, Vec<u32>), Decision> {
+    let adders = || (0..operations.len()).filter(|&each| operations.deed[each] == ADD);
+    let codes = adders().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
+    let (mut elements, mut element_of) = (vec![], vec![NEVER; codes]);
+    let never = Window { first: moments.never(), last: moments.never() };
+    for each in adders() {
+        let (adder, value) = (each as u32, operations.first[each]);
+        if !operations.is_pending(each) && operations.answer[each] != NULL {
+            return Err(Decision::Core(vec![adder]));
+        }
+        if value == NULL || element_of[value as usize] != NEVER {
+            return Err(Decision::Open);
+        }
+        element_of[value as usize] = elements.len() as u32;
+        let added = moments.windows[each];
+        elements.push(Element {
+            adder,
+            taker: NEVER,
+            rank: operations.second[each],
+            added,
+            taken: never,
+            seen: never.last,
+        });
+    }
+    Ok((elements, element_of))
+}

@@ -1,0 +1,49 @@
+//! Real time as a row of moments: one just before each end of an operation, and one after all.
+//!
+//! What happens between two ends may as well happen just before the later one, so no order needs more of them.
+
+use crate::monitors::{Operations, NEVER};
+
+/// The moments at which something may have happened, both included.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Window {
+    pub first: u32,
+    pub last: u32,
+}
+
+pub struct Moments {
+    /// When each operation may have taken effect.
+    pub windows: Vec<Window>,
+    /// The operation that ends right after each moment.
+    pub ends: Vec<u32>,
+}
+
+impl Moments {
+    /// O(operations).
+    pub fn of(operations: &Operations) -> Self {
+        let mut ending = vec![NEVER; operations.latest() as usize + 1];
+        for each in (0..operations.len()).filter(|&each| !operations.is_pending(each)) {
+            ending[operations.ended[each] as usize] = each as u32;
+        }
+        let ends: Vec<u32> = ending.into_iter().filter(|&each| each != NEVER).collect();
+        let (mut first, last) = (0, ends.len() as u32);
+        let begun = |&began: &u32| {
+            let ended = |&&each: &&u32| operations.ended[each as usize] < began;
+            first += ends[first as usize..].iter().take_while(ended).count() as u32;
+            Window { first, last }
+        };
+        let mut windows: Vec<Window> = operations.began.iter().map(begun).collect();
+        (0..).zip(&ends).for_each(|(moment, &each)| windows[each as usize].last = moment);
+        Self { windows, ends }
+    }
+
+    /// The moment after all ends.
+    pub fn last(&self) -> u32 {
+        self.ends.len() as u32
+    }
+
+    /// Later than any moment: when that happens which never does.
+    pub fn never(&self) -> u32 {
+        self.last() + 1
+    }
+}

@@ -1,0 +1,113 @@
+//! Elements that lie on each other, from the bottom to the top.
+
+use std::ops::Range;
+
+use rustc_hash::FxHashMap;
+
+use super::{Contents, Depth, Element, Waiting, Window};
+use crate::monitors::NEVER;
+
+/// All that is asked of an element when its last operation has its moment; it lies together, to be fetched from memory once.
+#[derive(Clone, Copy)]
+struct Lying {
+    /// How many operations on it wait for their moment.
+    left: u32,
+    /// It is certainly inside between these.
+    after: u32,
+    before: u32,
+}
+
+pub struct Pile {
+    depth: Depth,
+    /// The operations with their elements, in the order of their beginnings; then the looks at each element once more.
+    operations: Vec<(u32, u32)>,
+    waiting: Waiting,
+    /// Where all of them are, and the looks at each element.
+    all: Range<usize>,
+    looks: Vec<Range<u32>>,
+    lying: Vec<Lying>,
+    /// When each operation takes effect; NEVER as long as it waits.
+    pub moments: Vec<u32>,
+    /// Moments at which each element is the only one.
+    alone: FxHashMap<u32, Vec<Window>>,
+}
+
+impl Pile {
+    pub fn new(contents: &Contents, elements: &[u32]) -> Self {
+        let mut operations = Vec::with_capacity(2 * elements.len());
+        for &each in elements {
+            let element = &contents.elements[each as usize];
+            operations.push((element.added, element.adder, each));
+            operations.extend(contents.shows(each).map(|(show, window)| (window, show, each)));
+        }
+        operations.sort_unstable_by_key(|&(window, operation, _)| u64::from(window.first) << 32 | u64::from(operation));
+        let all = 0..operations.len();
+        let mut looks = vec![0..0; contents.elements.len()];
+        for &each in elements {
+            let begin = operations.len();
+            let count = contents.looks(each as usize).len();
+            operations.extend(contents.shows(each).take(count).map(|(show, window)| (window, show, each)));
+            looks[each as usize] = begin as u32..operations.len() as u32;
+        }
+        let waiting = Waiting::new(operations.iter().map(|&(window, _, _)| window));
+        let lying = |each: &Element| Lying { left: 0, after: each.added.last, before: each.taken.first };
+        let mut this = Self {
+            depth: Depth::new(contents),
+            operations: operations.into_iter().map(|(_, operation, element)| (operation, element)).collect(),
+            waiting,
+            all,
+            looks,
+            lying: contents.elements.iter().map(lying).collect(),
+            moments: vec![NEVER; contents.moments.windows.len()],
+            alone: FxHashMap::default(),
+        };
+        this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.lying[element as usize].left += 1);
+        elements.iter().for_each(|&each| this.count(each, 1));
+        this
+    }
+
+    /// These elements in order; or those that contradict each other, since none of them can be below the others.
+    ///
+    /// What lies on an element comes right after it, so that the work stays in one part of the history, and in the processor's cache.
+    pub fn order(&mut self, elements: &[u32]) -> Result<Vec<u32>, Vec<u32>> {
+        let (mut order, mut clear, mut free) = (Vec::with_capacity(elements.len()), vec![], vec![]);
+        while order.len() < elements.len() {
+            clear.reverse();
+            self.depth.take_clear(&mut clear);
+            clear.drain(..).for_each(|stretch| self.serve(self.all.clone(), stretch, &mut free));
+            if free.is_empty() {
+                let Some((moment, element)) = self.depth.take_alone() else {
+                    return Err(elements.iter().copied().filter(|&each| self.lying[each as usize].left > 0).collect());
+                };
+                let moment = Window { first: moment, last: moment };
+                self.alone.entry(element).or_default().push(moment);
+                let looks = &self.looks[element as usize];
+                self.serve(looks.start as usize..looks.end as usize, moment, &mut free);
+            }
+            if let Some(element) = free.pop() {
+                self.count(element, -1);
+                clear.extend(self.alone.remove(&element).into_iter().flatten());
+                order.push(element);
+            }
+        }
+        Ok(order)
+    }
+
+    /// Lets all of these operations happen that can do so in this stretch; notes elements for which none waits any more.
+    fn serve(&mut self, mut among: Range<usize>, stretch: Window, free: &mut Vec<u32>) {
+        while let Some((found, moment)) = self.waiting.take(among.clone(), stretch) {
+            among.start = found + 1;
+            let (operation, element) = self.operations[found];
+            if self.moments[operation as usize] == NEVER {
+                self.moments[operation as usize] = moment;
+                self.lying[element as usize].left -= 1;
+                free.extend((self.lying[element as usize].left == 0).then_some(element));
+            }
+        }
+    }
+
+    fn count(&mut self, element: u32, times: i32) {
+        let Lying { after, before, .. } = self.lying[element as usize];
+        self.depth.count(element, times, after, before);
+    }
+}

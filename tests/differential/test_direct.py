@@ -1,0 +1,197 @@
+"""What is decided without a search is what brute force says, and the algorithms of both engines find the same.
+
+    UPHELD_LAWS=long pytest tests/differential/test_direct.py
+
+judges 10,000 histories of each object; `native/difftest` holds the native algorithms alone against brute force, on a million.
+"""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from importlib import import_module
+from pathlib import Path
+from random import Random
+from typing import Any, NamedTuple
+
+import pytest
+from definitions.orders import is_linearizable
+
+from upheld import native
+from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability.monitors import ALGORITHMS, settled
+from upheld.checkers.verdict import Refuted, Upheld
+from upheld.histories.event import Kind
+from upheld.histories.files import read_history
+from upheld.histories.history import History
+from upheld.histories.notation import render
+from upheld.specs import objects
+from upheld.specs.generation import Order, generate
+from upheld.specs.model import ActsAs, Call, acts_as
+from upheld.specs.objects.spoken_counter import SpokenCounter, Word
+from upheld.testing.execution import Execution, Use
+
+HISTORIES = 10_000 if os.environ.get("UPHELD_LAWS") == "long" else 100
+
+FRESH = object()
+"""Stands for a value that nobody gave to the object before."""
+
+
+CASES = tuple((old, new) for old in (None, 100, 101, 102) for new in (200, 201, 202, 203, 204))
+
+FEW = ((None, 1), (1, 2), (2, 3), (3, 1))
+
+
+class GrowOnlySet:
+    """What is added stays; `read` answers with all, in order."""
+
+    actions = frozenset({"add", "read"})
+    acknowledgements: Mapping[str, Any] = {"add": None}
+    acts_as = ActsAs("growing-set", {"add": "add", "read": "look"})
+
+    def initial(self) -> tuple[int, ...]:
+        return ()
+
+    def step(self, state: tuple[int, ...], call: Call) -> Iterator[tuple[tuple[int, ...], Any]]:
+        if call.action == "add":
+            yield tuple(sorted({*state, call.argument})), None
+        else:
+            yield state, state
+
+
+class SmallIds:
+    """Each number below ten is given out once, in any order."""
+
+    actions = frozenset({"generate"})
+    acts_as = ActsAs("unique-ids", {"generate": "take"})
+
+    def initial(self) -> frozenset[int]:
+        return frozenset()
+
+    def step(self, state: frozenset[int], _: Call) -> Iterator[tuple[frozenset[int], Any]]:
+        for each in sorted(frozenset(range(10)) - state):
+            yield state | {each}, each
+
+
+class Object(NamedTuple):
+    """A model, what is asked of it, and what a liar may answer."""
+
+    model: Any
+    asked: Mapping[str, Sequence[Any]]
+    lies: Sequence[Any] = ()
+
+
+OBJECTS = {
+    "register": Object(
+        objects.CasRegister(), {"read": (None,), "write": (FRESH,), "cas": CASES}, (None, 100, 101, 102, 103)
+    ),
+    "key": Object(objects.KeyValue(0), {"get": (None,), "put": (FRESH,)}, (0, 100, 101, 102, 103)),
+    "append-list": Object(objects.AppendList(), {"append": (FRESH,), "read": (None,)}, ((), (100,), (101, 102))),
+    "counter": Object(objects.Counter(), {"add": (None, 1), "read": (None,)}, (0, 1, 2, 9)),
+    "grow-only-set": Object(GrowOnlySet(), {"add": (1, 2, 3, 4), "read": (None,)}, ((), (1,), (1, 2), (5,))),
+    "kv": Object(objects.KeyValue(), {"put": "ab", "append": "cde", "get": (None,)}, (None, "", "a", "cd", "x")),
+    "log": Object(objects.Log(), {"append": (FRESH, 1, 2), "read": range(5)}, (None, 0, 1, 2, 3, 100)),
+    "mutex": Object(objects.Mutex(), {"acquire": (None,), "release": (None,)}, (True, False)),
+    "semaphore": Object(objects.Semaphore(2), {"acquire": (None,), "release": (None,)}, (True, False)),
+    "unique-ids": Object(SmallIds(), {"generate": (None,)}, (0, 1, 2, 9)),
+    "bag": Object(objects.Bag(), {"enqueue": (FRESH,), "dequeue": (None,), "peek": (None,)}, (100, 101, 102, 109)),
+    "priority-queue": Object(
+        objects.PriorityQueue(),
+        {"enqueue": (FRESH, (3, "a"), (7, "b"), (7, "c")), "dequeue": (None,), "peek": (None,)},
+        (100, 101, 102, 109, (3, "a"), (7, "b")),
+    ),
+    "queue": Object(objects.Queue(), {"enqueue": (FRESH,), "dequeue": (None,), "peek": (None,)}, (100, 101, 102, 109)),
+    "stack": Object(objects.Stack(), {"push": (FRESH,), "pop": (None,), "peek": (None,)}, (100, 101, 102, 109)),
+    "key that is deleted": Object(
+        objects.KeyValue(), {"get": (None,), "put": (FRESH, 9), "delete": (None,)}, (None, 100, 101, 102, 103)
+    ),
+    "register with few values": Object(
+        objects.CasRegister(), {"read": (None,), "write": (1, 2, 3), "cas": FEW}, (None, 1, 2, 3)
+    ),
+    "tickets": Object(
+        SpokenCounter({"next": Word(1, "before"), "look": Word(0, "before")}),
+        {"next": (None,), "look": (None,)},
+        (0, 1, 2, 9),
+    ),
+}
+
+
+def histories(of: Object) -> Iterator[History]:
+    """Small histories of concurrent clients, in half of which somebody is told a lie."""
+    for seed in range(HISTORIES):
+        rng, uses = Random(seed), []
+        for fresh in range(rng.randint(2, 8)):
+            action = rng.choice(sorted(of.asked))
+            argument = rng.choice(of.asked[action])
+            call = Call(action, None, 100 + fresh if argument is FRESH else argument)
+            ending = rng.choice((*[Kind.OK] * 9, Kind.INFO, Kind.FAIL, None))
+            uses.append(Use(call, rng.randrange(3), rng.randrange(3), rng.randrange(3), ending, rng.random() < 0.5))
+        execution = Execution(of.model, uses, 3)
+        others = execution.lies()
+        answered = [at for at, use in enumerate(uses) if use.ending is Kind.OK and execution.results[at] is not None]
+        if others and rng.random() < 0.4:
+            yield execution.history(rng.choice(others))
+        elif answered and of.lies and rng.random() < 0.2:
+            yield execution.history((rng.choice(answered), rng.choice(of.lies)))
+        else:
+            yield execution.history()
+
+
+def test_every_algorithm_is_held_to_this() -> None:
+    assert {kind for each in OBJECTS.values() for kind in kinds(acts_as(each.model))} == set(ALGORITHMS)
+
+
+def kinds(acts: ActsAs | None) -> Iterator[str]:
+    while acts is not None:
+        yield acts.kind
+        acts = acts.otherwise
+
+
+@pytest.mark.parametrize("name", OBJECTS)
+def test_what_is_decided_without_a_search_is_what_brute_force_says(name: str) -> None:
+    model, seen = OBJECTS[name].model, Counter[tuple[type, bool]]()
+    for history in histories(OBJECTS[name]):
+        verdict, told = Linearizable(model).check(history), render(history)
+        assert isinstance(verdict, Refuted) is not is_linearizable(history, model), told
+        if isinstance(verdict, Upheld):
+            assert fault_in(verdict.witness, history, model) is None, told
+        seen[type(verdict), verdict.method == "search"] += 1
+    assert min(seen[kind, False] for kind in (Upheld, Refuted)) > HISTORIES / 20, seen
+
+
+@pytest.mark.parametrize("name", OBJECTS)
+def test_what_proves_a_refutation_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(import_module("upheld.checkers.linearizability.monitors.settled"), "FEW", 0)
+    model = OBJECTS[name].model
+    for history in histories(OBJECTS[name]):
+        verdict = Linearizable(model).check(history)
+        if isinstance(verdict, Refuted):
+            assert not is_linearizable(verdict.anomaly.history, model), render(history)
+
+
+@pytest.mark.skipif(native.core is None, reason="there is one engine")
+@pytest.mark.parametrize("name", OBJECTS)
+def test_both_engines_find_the_same_orders_and_cores(name: str) -> None:
+    model = OBJECTS[name].model
+    for history in histories(OBJECTS[name]):
+        first, second = (found(history, model, engine) for engine in ("native", "pure"))
+        assert first == second, render(history)
+
+
+def found(history: History, model: Any, engine: str) -> Any:
+    known = settled(history, model, engine)
+    if known is None:
+        return None
+    refuted = known.refuted and (known.refuted.object, known.refuted.event, list(known.refuted.core))
+    return [None if order is None else list(order) for order in known.orders], refuted
+
+
+@pytest.mark.skipif(native.core is None, reason="there is one engine")
+@pytest.mark.parametrize("anomaly", ["", "duplicate", "lost-element"])
+@pytest.mark.parametrize("name", ["bag", "priority-queue", "queue", "stack"])
+def test_both_engines_find_the_same_in_long_histories_of_containers(name: str, anomaly: str, tmp_path: Path) -> None:
+    path = tmp_path / "long.jsonl"
+    path.write_bytes(b"".join(generate(Order(model=name, operations=5000, pending=0.002, anomaly=anomaly))))
+    history, model = read_history(path), objects.MODELS[name]()
+    assert found(history, model, "native") == found(history, model, "pure")

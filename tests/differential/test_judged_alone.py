@@ -1,0 +1,178 @@
+"""Whoever takes the operations of a story, and asks the same question about them alone, finds them refuted for the same reason.
+
+    UPHELD_LAWS=long pytest tests/differential/test_judged_alone.py
+
+judges 10,000 random histories of each workload that `upheld check` tells by itself, and of each question that it may be asked.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from itertools import combinations, permutations, product
+from random import Random
+from typing import Any, Final
+
+import pytest
+
+from upheld.checkers.assess import assess
+from upheld.checkers.verdict import Refuted
+from upheld.histories.event import PHASES, Event, Kind
+from upheld.histories.history import Header, History
+from upheld.histories.notation import render
+from upheld.histories.values import freeze
+
+HISTORIES: Final = 10_000 if os.environ.get("UPHELD_LAWS") == "long" else 10
+
+NOTHING: Final = (None,)
+NUMBERS: Final = (1, 2, 3, 4)
+LISTS: Final = [list(some) for size in range(5) for some in combinations(NUMBERS, size)]
+PAIRS: Final = [["x", value] for value in NUMBERS] + [["y", 1]]
+BALANCES: Final = [{"a": a, "b": 8 - a + more} for a in (-1, 2, 5) for more in (0, 0, 1)]
+TRANSFERS: Final = [{"from": one, "to": other, "amount": 3} for one, other in (("a", "b"), ("b", "a"))]
+SENDS: Final = [[["send", "k", value]] for value in NUMBERS]
+SENT: Final = [[["send", "k", [value - 1, value]]] for value in NUMBERS]
+POLLED: Final = [[["poll", {"k": [[at, at + 1] for at in some]}]] for some in combinations(range(4), 2)]
+GROUPS: Final = [[["r", 0, one], ["r", 1, other]] for one, other in product((None, 1), repeat=2)]
+STEPS: Final = [
+    [["w", "x", 1]],
+    [["w", "y", 1]],
+    [["w", "x", 2], ["r", "y", None]],
+    [["r", "x", None], ["r", "y", None]],
+]
+
+Answers = Mapping[str, tuple[Sequence[Any], Any]]
+"""By action: what it may be given; and what it may answer, or for each thing that it is given what it may answer to that."""
+
+WORKLOADS: Final[Mapping[str, Answers]] = {
+    "set": {"add": (NUMBERS, NOTHING), "read": (NOTHING, LISTS)},
+    "broadcast": {"broadcast": (NUMBERS, NOTHING), "read": (NOTHING, LISTS)},
+    "set whose elements come and go": {
+        "add": (NUMBERS, (True,)),
+        "remove": (NUMBERS, (True, False)),
+        "members": (NOTHING, LISTS),
+    },
+    "set of writes": {"write": (NUMBERS, NOTHING), "read": (NOTHING, LISTS)},
+    "counter": {"add": (NUMBERS, NOTHING), "read": (NOTHING, range(8))},
+    "counter that goes down": {
+        "increment": (NOTHING, NOTHING),
+        "decrement": (NOTHING, NOTHING),
+        "read": (NOTHING, range(-2, 4)),
+    },
+    "counter that tells": {"get_and_increment": (NOTHING, range(4)), "value": (NOTHING, range(4))},
+    "queue": {"enqueue": (NUMBERS, NOTHING), "dequeue": (NOTHING, (None, *NUMBERS))},
+    "queue that is drained": {
+        "enqueue": (NUMBERS, NOTHING),
+        "dequeue": (NOTHING, (None, *NUMBERS)),
+        "drain": (NOTHING, LISTS),
+    },
+    "ids": {"generate": (NOTHING, range(9))},
+    "echo": {"echo": (NUMBERS, NUMBERS)},
+    "bank": {"transfer": (TRANSFERS, (True, False)), "read": (NOTHING, BALANCES)},
+    "log": {"send": (SENDS, dict(zip(map(str, SENDS), SENT, strict=True))), "poll": ([[["poll"]]], POLLED)},
+    "long forks": {"write": ([[["w", key, 1]] for key in range(20)], None), "read": ([GROUPS[0]], GROUPS)},
+    "transactions": {"txn": (STEPS, None)},
+    "register": {"write": (NUMBERS, NOTHING), "read": (NOTHING, (None, *NUMBERS))},
+    "register with cas": {
+        "write": (NUMBERS, ("OK",)),
+        "compareAndSet": (list(permutations(NUMBERS[:3], 2)), (True, False)),
+        "read": (NOTHING, (None, *NUMBERS)),
+    },
+    "keys in arguments": {"put": (PAIRS, NOTHING), "get": ("xy", (None, *NUMBERS)), "delete": ("xy", NOTHING)},
+    "lists": {"append": (NUMBERS, NOTHING), "read": (NOTHING, LISTS)},
+    "lock": {"acquire": (NOTHING, (True, False)), "release": (NOTHING, (True,))},
+    "lock with fences": {"acquire": (NOTHING, (False, *NUMBERS)), "release": (NOTHING, (True,))},
+    "lock whose clients have names": {
+        "acquire": ([{"client": "c1"}, {"client": "c2"}], (True, False)),
+        "release": (NOTHING, (True,)),
+    },
+}
+
+QUESTIONS: Final = ("session", "fifo", "causal", "register", "isolation")
+"""What may be asked about reads and writes."""
+
+
+def random_history(workload: str, seed: int) -> History:
+    """A few clients that are answered anything: most such histories are wrong."""
+    rng, answers, events = Random(seed), WORKLOADS[workload], []
+    busy: dict[int, tuple[str, Any]] = {}
+    for turn in range(rng.randint(4, 16)):
+        client = rng.randrange(3)
+        if client not in busy:
+            action = rng.choice(sorted(answers))
+            busy[client] = action, rng.choice(answers[action][0])
+            events.append(event(client, Kind.INVOKE, *busy[client]))
+            continue
+        action, asked = busy.pop(client)
+        kind = Kind.FAIL if turn % 7 == 6 else Kind.OK
+        events.append(event(client, kind, action, answer(rng, answers[action][1], asked) if kind is Kind.OK else asked))
+    return History.of_events(events)
+
+
+def event(client: int, kind: Kind, action: str, value: Any) -> Event:
+    return Event(process=client, kind=kind, action=action, value=freeze(value))
+
+
+def answer(rng: Random, allowed: Any, asked: Any) -> Any:
+    """One of those that are allowed; of a transaction, what its steps asked for and anything read."""
+    if isinstance(allowed, Mapping):
+        return allowed[str(asked)]
+    if allowed is None:
+        return [[word, key, rng.choice((None, 1, 2)) if word == "r" else value] for word, key, value in asked]
+    return rng.choice(allowed)
+
+
+def proves_itself(history: History, **asked: Any) -> bool:
+    """Whether a history is refuted; then its story and its counter-example are, too."""
+    verdict = assess(history, **asked).verdict
+    if not isinstance(verdict, Refuted):
+        return False
+    anomaly = verdict.anomaly
+    assert anomaly.history is not None
+    told = {index for each in anomaly.operations for index in (each.invocation, each.completion)}
+    for alone in (
+        history.filter(lambda event: event.index in told or event.process == PHASES),
+        anomaly.history,
+    ):
+        again = assess(alone, **asked).verdict
+        shown = f"{render(history)}\n{anomaly}\n{render(alone)}\n{again}"
+        assert isinstance(again, Refuted), shown
+        is_implied = verdict.method.startswith("implication")  # a stale read is not linearizable, either
+        assert is_implied or again.anomaly.kind == anomaly.kind, shown
+    return True
+
+
+@pytest.mark.parametrize("workload", WORKLOADS)
+def test_the_operations_of_a_story_are_refuted_when_they_are_judged_alone(workload: str) -> None:
+    refuted = sum(proves_itself(random_history(workload, seed)) for seed in range(HISTORIES))
+    assert refuted > HISTORIES / 20
+
+
+@pytest.mark.parametrize("question", QUESTIONS)
+@pytest.mark.parametrize("workload", ["register with cas", "keys in arguments", "transactions"])
+def test_so_they_are_whatever_is_asked(workload: str, question: str) -> None:
+    for seed in range(HISTORIES // 2):
+        proves_itself(random_history(workload, seed), consistency=question)
+        proves_itself(random_history(workload, seed), consistency=question, outside="start")
+
+
+@pytest.mark.parametrize("outside", ["start", "anything"])
+def test_so_are_those_of_excerpts_and_of_histories_with_a_start(outside: Any) -> None:
+    for seed in range(HISTORIES):
+        history = random_history("register", seed)
+        proves_itself(history, outside=outside)
+        proves_itself(History(history.columns, header=Header(initial=2)))
+
+
+def test_so_are_those_of_replicas_that_do_not_come_together() -> None:
+    phases = [Event(process=PHASES, kind=Kind.INFO, action=name) for name in ("heal", "quiet", "final")]
+    refuted = 0
+    for seed in range(HISTORIES):
+        rng, events = Random(seed), [*random_history("set", seed), *phases]
+        for client in (10, 11):
+            events += [
+                event(client, Kind.INVOKE, "read", None),
+                event(client, Kind.OK, "read", rng.choice(LISTS[-5:])),
+            ]
+        refuted += proves_itself(History.of_events(events), consistency="eventual")
+    assert refuted > HISTORIES / 20

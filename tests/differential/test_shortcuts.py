@@ -1,0 +1,352 @@
+"""Repairs and other shortcuts say what the search says without them, in the same steps in both engines.
+
+    UPHELD_LAWS=long pytest tests/differential/test_shortcuts.py
+
+judges 3,000 histories of each model, and up to 75 long ones.
+"""
+
+from __future__ import annotations
+
+import os
+from collections import Counter as Tally
+from random import Random
+
+import numpy as np
+import pytest
+
+from upheld import check_linearizability, native, read_history
+from upheld.checkers.linearizability import Linearizable, bounds
+from upheld.checkers.linearizability.beam.evictions import order_of, timetable_of
+from upheld.checkers.linearizability.conditions import under
+from upheld.checkers.linearizability.engine import engine_for
+from upheld.checkers.linearizability.prepare import prepare
+from upheld.checkers.linearizability.repair import counter_example, facts_of
+from upheld.checkers.linearizability.shortcuts import attempts, searched
+from upheld.checkers.linearizability.witness import Witness, fault_in
+from upheld.checkers.verdict import Refuted, Upheld, word
+from upheld.histories.event import Kind
+from upheld.histories.notation import parse
+from upheld.specs.generation.execution import Objects
+from upheld.specs.generation.generator import generate
+from upheld.specs.generation.order import Order
+from upheld.specs.generation.workloads import WORKLOADS
+from upheld.specs.model import Call, started
+from upheld.specs.objects.element_set import ElementSet
+from upheld.specs.objects.registry import MODELS
+from upheld.testing.execution import Execution, Use
+
+HISTORIES = 3_000 if os.environ.get("UPHELD_LAWS") == "long" else 40
+STARTS = {"bounded-queue": 2, "blocking-queue": 2, "relaxed-queue": 2, "lru-cache": 2, "kv of strings": ""}
+NAMES = "register cas-register kv lossy-map multi-register counter bank set queue stack deque priority-queue owned-mutex reentrant-mutex fenced-mutex mutex semaphore"
+
+
+def history_of(name, model, rng):
+    """Up to 20 operations of five clients, with few values or many; in most histories somebody is told a lie."""
+    values, objects, uses = rng.choice((3, 12, 1000)), Objects(model), []
+    for _ in range(rng.randint(4, 20)):
+        key = rng.choice("xyz") if name == "lru-cache" else None
+        held = next(iter(objects.states.values()), model.initial())
+        call = WORKLOADS[model.name].ask(rng.getrandbits(12), key, rng.randrange(values), held)
+        if name == "kv of strings" and call.action != "get" and rng.random() < 0.7:
+            call = Call(rng.choice(("append", "append", "put")), None, rng.choice(("", "a", "b", "ab", "c", "d")))
+        elif name == "set" and rng.random() < 0.3:
+            call = Call("read")
+        objects.perform(call, 0, 0)
+        ending = rng.choice((*[Kind.OK] * 14, Kind.INFO, Kind.FAIL, None))
+        early, late, choice = (rng.randrange(4) for _ in range(3))
+        uses.append(Use(call, rng.randrange(5), early, late, ending, rng.random() < 0.5, choice))
+    execution = Execution(model, uses, 5)
+    lies = execution.lies()
+    return execution.history(rng.choice(lies) if lies and rng.random() < 0.6 else None)
+
+
+@pytest.mark.parametrize("name", [*NAMES.split(), *STARTS])
+def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(name, monkeypatch) -> None:
+    kind = name.split()[0]
+    model, met = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial)), Tally()
+    monkeypatch.setattr(attempts, "FEW", 0)
+    monkeypatch.setattr(attempts, "SOME", 0)
+    monkeypatch.setattr(attempts, "_short", lambda shard: len(shard) // 2 + 1)
+    for seed in range(HISTORIES):
+        history = history_of(name, model, Random(seed))
+        case = prepare(history, started(model, history))
+        plain = engine_for(case, None).search(case.shards)
+        found = searched(case, engine_for(case, None), None, one_refutes=False)
+        assert [each.refuted for each in found] == [each.refuted for each in plain], seed
+        if all(each.order is not None for each in found):
+            orders = [
+                (shard.name, shard.invocation[[*each.order]]) for shard, each in zip(case.shards, found, strict=True)
+            ]
+            assert fault_in(Witness(history, orders), history, model) is None, seed
+            met["upheld"] += 1
+        elif any(each.stretch for each in found):
+            told = Linearizable(model).check(history).anomaly
+            assert isinstance(Linearizable(model, explains=False).check(told.history), Refuted), seed
+            met["refuted by a stretch"] += 1
+    assert met.keys() == {"upheld", "refuted by a stretch"}
+
+
+@pytest.mark.parametrize("name", ["cas-register", "kv", "kv of strings"])
+@pytest.mark.parametrize("asked", [{"outside": "start"}, {"outside": "anything"}, {"condition": "strict"}], ids=str)
+def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(name, asked, monkeypatch) -> None:
+    model = MODELS[name.split()[0]]()
+    checker = Linearizable(model, outside=asked.get("outside", "nothing"), explains=False)
+    histories = [history_of(name, model, Random(seed)) for seed in range(HISTORIES // 2)]
+    histories = [each.without(each.operations[: 2 * ("outside" in asked)]) for each in histories]
+
+    def words():
+        return [word(under(asked.get("condition", "durable"), checker, history)) for history in histories]
+
+    plain = words()
+    monkeypatch.setattr(attempts, "_short", lambda shard: len(shard) // 2 + 1)
+    assert words() == plain
+
+
+LONG = HISTORIES // 40
+REPAIRED = ["cas-register", "kv", "lossy-map", "multi-register", "set", "queue", "stack", "deque", "bag", *STARTS]
+SUMS = ["bank", "counter", "multiset", "semaphore", "mutex"]
+STARTS_OF_SUMS = {"semaphore": 2}
+CACHE = {"model": "lru-cache", "size": 4, "keys": 8}
+CROWDED = [
+    {"model": "kv"},
+    {"model": "cas-register", "values": 5},
+    {"model": "multi-register"},
+    {"model": "deque"},
+    {"model": "bounded-queue", "size": 4},
+    {"model": "relaxed-queue", "size": 3},
+]
+
+
+def repaired(history, model):
+    """Of each shard, after it was seen that the engines agree, and that an order is one by the model."""
+    case = prepare(history, started(model, history))
+    facts = facts_of(case.model, [*case.forms], "nothing")
+    if not all(facts.apply_to(shard.form) for shard in case.shards):
+        return case, facts, []
+    asked = [(shard, 100_000) for shard in case.shards]
+    found = engine_for(case, "pure").repair(facts, asked)
+    assert [
+        each._replace(order=[*each.order]) for each in engine_for(case, native.ENGINE).repair(facts, asked)
+    ] == found
+    if facts.is_exact and all(each.stuck is None for each in found):
+        orders = [(shard.name, shard.invocation[each.order]) for shard, each in zip(case.shards, found, strict=True)]
+        assert fault_in(Witness(history, orders), history, model) is None
+    return case, facts, found
+
+
+def generated(folder, **order):
+    path = folder / "history.jsonl"
+    path.write_bytes(b"".join(generate(Order(**order))))
+    return read_history(path)
+
+
+@pytest.mark.parametrize("name", [*REPAIRED, "set that tells"])
+def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_search_refutes(name) -> None:
+    kind, met = name.split()[0], Tally()
+    model = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial))
+    model = ElementSet((1, 2), tells=True) if name == "set that tells" else model
+    for seed in range(HISTORIES):
+        case, facts, found = repaired(history_of(name, model, Random(seed)), model)
+        for shard, each in zip(case.shards, found, strict=False):
+            met["order" if each.stuck is None else "proof" if each.proof else "nothing"] += 1
+            if each.stuck is not None:
+                part = counter_example(shard, facts, each)
+                searched = engine_for(case, None).search([shard, shard.only(part)] if part else [shard])
+                assert all(one.refuted for one in searched), seed
+    assert met.keys() >= {"order", "proof"}
+    assert not met["nothing"] or name == "lru-cache"  # that a key is gone too early is left to the search
+
+
+@pytest.mark.parametrize("order", [*CROWDED, CACHE], ids=lambda order: order["model"])
+def test_the_engines_take_the_same_steps_among_many_clients_of_which_some_hear_no_answer(order, tmp_path) -> None:
+    for seed in range(LONG):
+        history = generated(tmp_path, **order, operations=400, processes=16, pending=0.2, seed=seed)
+        for each in repaired(history, MODELS[order["model"]]())[2]:
+            assert each.stuck is None or (order is CACHE and not each.proof)  # a cache may take more steps
+
+
+@pytest.mark.parametrize("takes", [["pop_front"], ["pop_back"], ["pop_front", "pop_back"]], ids=" ".join)
+def test_a_row_that_grows_long_has_its_order(takes) -> None:
+    for seed in range(LONG):
+        rng, model = Random(seed), MODELS["deque"]()
+        adds = [Call(rng.choice(("push_back", "push_back", "push_front")), None, each) for each in range(300)]
+        calls = [add if rng.random() * 300 > at else Call(rng.choice(takes)) for at, add in enumerate(adds)]
+        endings = [rng.choice((*[Kind.OK] * 20, Kind.INFO)) for _ in calls]
+        uses = [Use(call, *rng.choices(range(5), k=3), end, True, 0) for call, end in zip(calls, endings, strict=True)]
+        ((_, _, stuck, _),) = repaired(Execution(model, uses, 5).history(None), model)[2]
+        assert stuck is None
+
+
+@pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])
+def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(order, tmp_path) -> None:
+    asked = {**order, "operations": 1_000, "processes": 64, "pending": 0.05}
+    assert isinstance(Linearizable(steps_max=100_000).check(generated(tmp_path, **asked)), Upheld)
+    anomaly = "lost-element" if "que" in order["model"] else "stale-read"
+    verdict = Linearizable(steps_max=100_000).check(generated(tmp_path, **asked, anomaly=anomaly))
+    assert isinstance(verdict, Refuted)
+    assert len(verdict.anomaly.operations) <= 4
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.parametrize("values", [50, 1_000])
+@pytest.mark.parametrize("name", ["cas-register", "kv"])
+def test_values_that_come_again_do_not_lure_a_repair_to_lost_operations_far_away(name, values, tmp_path) -> None:
+    history = generated(tmp_path, model=name, values=values, operations=10_000, processes=16, pending=0.2)
+    assert isinstance(Linearizable(steps_max=500_000).check(history), Upheld)
+
+
+@pytest.mark.parametrize("name", ["cas-register", "kv"])
+def test_the_engines_take_the_same_steps_where_lost_operations_far_away_might_help(name, tmp_path) -> None:
+    for seed in range(LONG):
+        history = generated(tmp_path, model=name, values=50, operations=1_000, processes=16, pending=0.2, seed=seed)
+        assert not any(each.proof for each in repaired(history, MODELS[name]())[2]), seed
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+def test_an_append_that_nobody_answered_is_mended_where_it_was_seen_however_long_ago(tmp_path) -> None:
+    history = generated(tmp_path, model="kv", operations=50_000, processes=64, pending=0.2)
+    assert isinstance(Linearizable().check(history), Upheld)
+
+
+@pytest.mark.parametrize("name", SUMS)
+def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
+    model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
+    for seed in range(HISTORIES):
+        case = prepare(history_of(name, model, Random(seed)), model)
+        one, other = (engine_for(case, engine).search(case.shards) for engine in ("pure", native.ENGINE))
+        assert [(each.steps, each.stuck) for each in one] == [(each.steps, each.stuck) for each in other], seed
+
+
+def swept_sums(history, model, steps_max):
+    """Of each shard whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
+    case = prepare(history, started(model, history))
+    asked = [(shard, steps_max) for shard in case.shards]
+    one, other = (engine_for(case, name).sweep_sums(asked) for name in ("pure", native.ENGINE))
+    assert [(deeds.tolist(), *rest) for deeds, *rest in one] == [(deeds.tolist(), *rest) for deeds, *rest in other]
+    if all(each.stuck is None for each in one):
+        orders = [(shard.name, shard.invocation[each.deeds]) for shard, each in zip(case.shards, one, strict=True)]
+        assert fault_in(Witness(history, orders), history, model) is None
+    return [each.stuck is None for each in one]
+
+
+@pytest.mark.parametrize("name", SUMS)
+def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
+    model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), set()
+    for seed in range(HISTORIES):
+        history = history_of(name, model, Random(seed))
+        case = prepare(history, model)
+        plain = engine_for(case, None).search(case.shards)
+        found = swept_sums(history, model, 2_000)
+        assert found == [not each.refuted for each in plain], seed
+        met.update(found)
+    assert met == {True, False}
+
+
+@pytest.mark.parametrize(
+    ("name", "clients", "pending"), [("counter", 32, 0.05), ("counter", 8, 0.3), ("bank", 12, 0.1)]
+)
+def test_the_engines_take_the_same_steps_in_crowded_sums(name, clients, pending, tmp_path) -> None:
+    asked = {"model": name, "operations": 300, "processes": clients, "pending": pending}
+    histories = (generated(tmp_path, **asked, seed=seed) for seed in range(1 + LONG // 10))
+    found = [all(swept_sums(history, MODELS[name](), 1_000_000)) for history in histories]
+    assert sum(found) >= 0.75 * len(found)
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.parametrize(
+    ("name", "clients", "pending"), [("counter", 20, 0.05), ("counter", 16, 0.2), ("bank", 8, 0.2)]
+)
+def test_right_sums_of_many_clients_are_upheld(name, clients, pending, tmp_path) -> None:
+    history = generated(
+        tmp_path, model=name, operations=3_000, keys=2 - (name == "bank"), processes=clients, pending=pending
+    )
+    assert fault_in(Linearizable().check(history).witness, history, MODELS[name]()) is None
+
+
+def test_sums_beyond_64_bits_are_left_to_the_search(monkeypatch) -> None:
+    monkeypatch.setattr(attempts, "_short", lambda _: 1)
+    history = parse(f"0 invoke add {2**70}\n1 invoke add 3\n0 ok add\n1 ok add\n0 invoke read\n0 ok read {2**70 + 3}")
+    assert isinstance(Linearizable("counter").check(history), Upheld)
+
+
+def swept(history, model, steps_max):
+    """Whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
+    case = prepare(history, started(model, history))
+    facts, (shard,) = facts_of(case.model, [*case.forms], "nothing"), case.shards
+    (roomy,) = engine_for(case, None).repair(facts.without_room(), [(shard, 100_000)])
+    if roomy.stuck is not None:
+        return False
+    timetable = timetable_of(shard, facts, np.asarray(roomy.order, dtype=int))
+    one, other = (
+        engine_for(case, name).sweep_cache(timetable, facts.room, steps_max) for name in ("pure", native.ENGINE)
+    )
+    assert (one.deeds.tolist(), one.steps, one.stuck) == (other.deeds.tolist(), other.steps, other.stuck)
+    if one.stuck is None:
+        order = shard.invocation[order_of(timetable, facts.room, one.deeds)]
+        assert fault_in(Witness(history, [(shard.name, order)]), history, model) is None
+    return one.stuck is None
+
+
+@pytest.mark.parametrize("room", [1, 2])
+def test_the_beam_finds_the_order_of_a_small_cache_that_has_one_and_no_other(room) -> None:
+    model, met = MODELS["lru-cache"](room), set()
+    for seed in range(HISTORIES):
+        history = history_of("lru-cache", model, Random(seed))
+        case, values = prepare(history, model), [each.argument for each in history.operations if each.action == "put"]
+        is_found, (plain,) = swept(history, model, 1_000), engine_for(case, None).search(case.shards)
+        assert is_found != plain.refuted or (not is_found and len({*values}) < len(values)), seed
+        met.add(is_found)
+    assert met == {True, False}
+
+
+@pytest.mark.parametrize(("keys", "clients", "pending"), [(8, 16, 0), (8, 64, 0.05), (200, 16, 0.2)])
+def test_the_engines_take_the_same_steps_in_a_crowded_cache(keys, clients, pending, tmp_path) -> None:
+    for seed in range(LONG):
+        asked = {**CACHE, "keys": keys, "operations": 300, "processes": clients, "pending": pending, "seed": seed}
+        assert swept(generated(tmp_path, **asked), MODELS["lru-cache"](), 10_000_000), seed
+
+
+@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.parametrize(("size", "clients", "pending"), [(4, 16, 0), (4, 64, 0), (4, 64, 0.05), (16, 4, 0.2)])
+def test_a_right_cache_of_many_clients_is_upheld(size, clients, pending, tmp_path) -> None:
+    asked = {"size": size, "keys": 2 * size, "operations": 3_000, "processes": clients, "pending": pending}
+    assert isinstance(Linearizable(steps_max=500_000).check(generated(tmp_path, model="lru-cache", **asked)), Upheld)
+
+
+def test_a_cache_that_never_answers_proves_nothing(tmp_path) -> None:
+    assert check_linearizability(generated(tmp_path, **CACHE, operations=300, pending=1.0)).is_vacuous
+
+
+def test_a_cache_that_is_left_open_is_not_refuted_for_what_a_register_may_not_do(tmp_path) -> None:
+    assert word(check_linearizability(generated(tmp_path, **CACHE), steps_max=10)) == "undecided"
+
+
+def test_a_stale_read_refutes_a_cache_however_hard_it_is_to_tell_which_keys_it_kept(tmp_path) -> None:
+    history = generated(tmp_path, **CACHE, processes=64, pending=0.2, anomaly="stale-read")
+    assert len(Linearizable(steps_max=10_000).check(history).anomaly.operations) == 3
+
+
+@pytest.mark.parametrize("anomaly", ["", "stale-read"])
+def test_keys_that_are_decided_side_by_side_have_the_same_verdict(anomaly, tmp_path, monkeypatch) -> None:
+    history = generated(tmp_path, model="register", keys=5, pending=0.1, failing=0.1, anomaly=anomaly)
+    alone = Linearizable().check(history)
+    monkeypatch.setattr("upheld.checkers.linearizability.monitors.natively.LONG", 10)
+    assert Linearizable().check(history) == alone
+
+
+@pytest.mark.parametrize("name", ["bank", "counter"])
+def test_a_sum_that_is_out_of_bounds_refutes_where_no_search_comes_to_an_end(name, tmp_path) -> None:
+    crowded = generated(tmp_path, model=name, processes=64, pending=0.2, anomaly="stale-read")
+    assert Linearizable(steps_max=1_000).check(crowded).method == "the bounds of a sum"
+
+
+@pytest.mark.parametrize("name", SUMS)
+def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch) -> None:
+    monkeypatch.setattr(bounds, "SOME", 0)
+    model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
+    cases = [prepare(history_of(name, model, Random(seed)), model) for seed in range(HISTORIES)]
+    found = [(case, wrong) for case in cases if (wrong := bounds.out_of_bounds(case))]
+    assert found
+    for case, wrong in found:
+        assert any(each.refuted for each in engine_for(case, None).search(case.shards))
+        assert wrong.sign * (wrong.shown - wrong.known) > wrong.helping - wrong.hindering
