@@ -1,7 +1,7 @@
-r"""upheld: does a distributed system do what it claims?
+r"""upheld: a testing toolkit for distributed systems.
 
-Implementations run under randomised operations and faults, a recorder writes down what clients saw, and checkers decide from
-the recorded history alone. A claim that fails comes back as a minimal history with a story that a person can check.
+It checks recorded histories for linearizability and other consistency models, and runs implementations under random
+operations and injected faults. A failure is shrunk to a small counterexample, explained, and saved for replay.
 
     from upheld import Register, Refuted, check_linearizability, parse
 
@@ -146,7 +146,7 @@ _HOMES = {
     "specs.model": ("Call", "Model"),
     "specs.objects": ("CasRegister", "KeyValue", "Register"),
 }
-"""Where each name lives. It is fetched when somebody asks for it, so that `import upheld` costs next to nothing."""
+"""The module that defines each public name. Names are imported on first use, so that `import upheld` is fast."""
 
 _HOME_OF = {name: home for home, names in _HOMES.items() for name in names}
 

@@ -1,4 +1,4 @@
-"""`python -m upheld` is the command `upheld`."""
+"""Entry point for `python -m upheld`."""
 
 from .cli import main
 

@@ -1,8 +1,9 @@
-"""How many runs it takes to find the mutants of systems that have a specification, without `--guide spec` and with it.
+"""Count the runs needed to find each mutant of a specified system, with and without coverage guidance.
 
 python benchmarks/guide.py [SYSTEM[:MUTANT] ...] [--starts 20] [--results FILE]
 
-As in the zoo, a mutant has its masks, and is judged by the claims that must refute it, or else by all of its system.
+As in mutation testing, a mutant runs with its masks. It is checked by the claims that must kill it, or otherwise by all
+claims of its system.
 """
 
 from __future__ import annotations
@@ -27,20 +28,20 @@ from upheld.harness.campaigns.run_group import RunGroup
 from upheld.histories.errors import UsageError, no_such
 
 APART: Final = 100_000
-"""So many seeds lie between two starts."""
+"""The distance between the first seeds of two searches."""
 
 RAREST: Final = 3
 
 
 class Searches:
-    """How many runs each search took; one that is in the file is not made again."""
+    """The number of runs that each search took, cached in an optional file."""
 
     def __init__(self, path: Path | None, runs_max: int) -> None:
         self._path, self._runs_max = path, runs_max
         self._took: dict[str, int] = json.loads(path.read_text()) if path and path.exists() else {}
 
     def took(self, name: str, groups: Sequence[RunGroup], first: int) -> int:
-        """The runs of all groups, which take turns, up to the first that is refuted."""
+        """Return the number of runs up to the first refutation, with the groups taking turns."""
         key = f"{name} {'spec' if groups[0].is_guided else 'none'} from {first} in {self._runs_max}"
         if key not in self._took:
             turns = zip(*(refutations(group, range(first, first + self._runs_max)) for group in groups), strict=True)
@@ -52,28 +53,27 @@ class Searches:
 
 
 def main() -> None:
-    """Do what the command line says."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("names", nargs="*", metavar="SYSTEM[:MUTANT]", help="none: all that have a specification")
-    parser.add_argument("--starts", type=int, default=20, help="how many searches there are of each kind")
-    parser.add_argument("--seed", type=int, default=0, help="where the first one begins")
-    parser.add_argument("--runs", type=int, default=SEEDS_MAX, help="a search that finds nothing counts as so many")
-    parser.add_argument("--results", type=Path, help="keep each search in this file, and go on with it")
-    told = parser.parse_args()
-    if min(told.starts, told.runs) < 1:
-        parser.error("--starts and --runs are 1 at least")
-    registry, searches = registry_of([]), Searches(told.results, told.runs)
+    parser.add_argument("names", nargs="*", metavar="SYSTEM[:MUTANT]", help="default: all systems with a specification")
+    parser.add_argument("--starts", type=int, default=20, help="number of searches with and without guidance")
+    parser.add_argument("--seed", type=int, default=0, help="first seed of the first search")
+    parser.add_argument("--runs", type=int, default=SEEDS_MAX, help="run limit for each search")
+    parser.add_argument("--results", type=Path, help="save the searches in this file, and resume from it")
+    options = parser.parse_args()
+    if min(options.starts, options.runs) < 1:
+        parser.error("--starts and --runs must be at least 1")
+    registry, searches = registry_of([]), Searches(options.results, options.runs)
     try:
-        zoo = dict(mutants(registry, told.names))
+        selected = dict(mutants(registry, options.names))
     except UsageError as error:
         parser.error(str(error))
-    starts = range(told.seed, told.seed + told.starts * APART, APART)
+    starts = range(options.seed, options.seed + options.starts * APART, APART)
     medians = {}
-    print(f"{'median of runs':<52}{'plain':>8}{'guided':>8}{'ratio':>7}  judged by")
-    for name, groups in zoo.items():
+    print(f"{'median of runs':<52}{'plain':>8}{'guided':>8}{'ratio':>7}  checked by")
+    for name, groups in selected.items():
         guided = [observed(group, registry, Options(is_guided=True)) for group in groups]
         without = [searches.took(name, groups, first) for first in starts]
-        within = [  # the first round is the same: there is nothing to vary yet
+        within = [  # guidance does not affect the first round
             took if took <= UNGUIDED * len(groups) else searches.took(name, guided, first)
             for first, took in zip(starts, without, strict=True)
         ]
@@ -86,10 +86,10 @@ def main() -> None:
 
 
 def mutants(registry: Registry, names: Sequence[str]) -> Iterator[tuple[str, tuple[RunGroup, ...]]]:
-    """Those that are named, each with the groups that are to find it.
+    """Yield each named mutant with the run groups that should find it.
 
     Raises:
-        UsageError: there is no such system or mutant, or the system has no specification.
+        UsageError: There is no such system or mutant, or the system has no specification.
     """
     specified = [system for system in registry.systems if refining(registry, system, "reference")]
     for name in names or specified:
@@ -104,7 +104,7 @@ def mutants(registry: Registry, names: Sequence[str]) -> Iterator[tuple[str, tup
 
 
 def refutations(group: RunGroup, seeds: range) -> Iterator[bool]:
-    """After each run that `upheld run` makes of a group, whether a claim is refuted."""
+    """Yield, for each run of a campaign, whether it refuted a claim."""
     campaign = Campaign(group, group.claims, seeds, needed=1, until="failed")
     while not campaign.is_over:
         job = campaign.next_round()
@@ -113,14 +113,13 @@ def refutations(group: RunGroup, seeds: range) -> Iterator[bool]:
 
 
 def summarise(medians: Mapping[str, tuple[float, float]]) -> None:
-    """Print the median over all mutants, and those that take the most runs without the guide."""
+    """Print the median over all mutants, and the mutants that take the most runs without guidance."""
     print(f"\n{row(f'the median of {len(medians)}', *map(median, zip(*medians.values(), strict=True)))}\nthe rarest:")
     for name in sorted(medians, key=lambda name: -medians[name][0])[:RAREST]:
         print(row(name, *medians[name]))
 
 
 def row(name: str, plain: float, guided: float) -> str:
-    """A line of the table."""
     return f"{name:<52}{plain:>8.1f}{guided:>8.1f}{guided / plain:>7.2f}"
 
 

@@ -1,11 +1,11 @@
-"""How much faster than the clock programs run in the simulator.
+"""Measure how much faster than real time external programs run in the simulator.
 
     python benchmarks/programs.py [--seconds 60] [--rounds 3]
 
-Three nodes of the tests, ten operations a second each. Starts of processes are left aside: the time counts from the first
-answer to the last event before the time limit. The first figure is by the clock, and the best of all rounds. The second
-is by the processor time of the simulator and all nodes, less that of a run without operations: it suffers less from other
-work on the machine, and leaves out where nobody runs.
+Each run has three nodes from the test suite, with ten operations per second each. Process start-up is excluded: timing
+runs from the first response to the last event before the time limit. The first figure is wall-clock time, the best of
+all rounds. The second is the CPU time of the simulator and all nodes, minus that of a run without operations; it is
+less affected by other load and excludes idle time.
 """
 
 from __future__ import annotations
@@ -32,21 +32,21 @@ NODES = Path(__file__).resolve().parents[1] / "tests" / "harness" / "programs" /
 
 
 class Timed(HistoryBuilder):
-    """Notes both times of each answer."""
+    """Records the virtual time and the wall-clock time of each response."""
 
     def __init__(self) -> None:
         super().__init__()
         self.times: list[tuple[float, float]] = []
 
-    def add(self, process: Any, kind: Kind, action: str, **told: Any) -> int:
+    def add(self, process: Any, kind: Kind, action: str, **fields: Any) -> int:
         """Append one event."""
         if kind is Kind.OK:
-            self.times.append((told["time"] / SECOND, perf_counter()))
-        return super().add(process, kind, action, **told)
+            self.times.append((fields["time"] / SECOND, perf_counter()))
+        return super().add(process, kind, action, **fields)
 
 
 def measure(workload: str, program: Program, seconds: int) -> tuple[float, float, str]:
-    """Times real time, by the clock and by the processor; and the verdict."""
+    """Return the speedup over real time by wall clock and by CPU time, and the verdict."""
     used = []
     for rate, limit_ns in ((0, 1), (30, seconds * SECOND)):
         plan = Setup(workload=workload, program=program, nodes=3, rate=rate, limit_ns=limit_ns).plan(0)
@@ -58,7 +58,7 @@ def measure(workload: str, program: Program, seconds: int) -> tuple[float, float
 
 
 def main() -> None:
-    """Print a line for each node whose language is here."""
+    """Print a line for each node whose language is installed."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, default=60)
     parser.add_argument("--rounds", type=int, default=3)

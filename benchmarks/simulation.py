@@ -1,12 +1,13 @@
-"""How fast the world turns, beside a bare heap in the same run.
+"""Measure the simulator's cost per message, relative to a bare heap in the same run.
 
     python benchmarks/simulation.py [--seconds 20] [--seeds 40] [--rounds 5]
 
-The heartbeat workload: a static leader tells four followers every 50 ms that it lives; five clients write one after
-another, 10 ms after the last answer at the earliest; each write goes to all followers, and is answered when a majority has
-it; messages take 0.5 to 2.5 ms; history, notes and digest are kept. The yardstick is a loop of `heappush` and `heappop` on a
-heap of the size that the workload has. The figure is how many of such pairs one message costs; for
-Raft without faults and with its nemesis, too.
+In the heartbeat workload, a static leader sends four followers a heartbeat every 50 ms. Five clients write
+sequentially, at least 10 ms after their last response. Each write goes to all followers and is acknowledged once a
+majority has it. Messages take 0.5 to 2.5 ms, and the history, notes and digest are recorded.
+
+The baseline is a loop of `heappush` and `heappop` on a heap as large as the workload's event queue. The result is the
+cost of one message in such push-pop pairs. It is also measured for Raft, with and without faults.
 """
 
 from __future__ import annotations
@@ -30,35 +31,35 @@ from upheld.harness.system import Budget, System, Variant
 from upheld.impl.node import MS, SECOND, ClientOutbox, Context, Invocation, Message, Outbox, Reply, Request
 
 HEAP = 24
-"""About how many entries the agenda has in this workload: timers of nodes, clients, and messages under way."""
+"""The approximate size of the event queue in this workload: timers and messages in flight."""
 PAIRS = 300_000
 
 
 class Write(Request, frozen=True):
-    """A client writes."""
+    """A client's write request."""
 
     value: int
 
 
 class Written(Reply, frozen=True):
-    """A majority has it."""
+    """The acknowledgment that a majority has the value."""
 
 
 class Append(Message, frozen=True):
-    """The leader lives, and may have an entry."""
+    """A heartbeat, optionally with an entry."""
 
     index: int
     value: int | None
 
 
 class Appended(Message, frozen=True):
-    """A follower has it."""
+    """A follower's acknowledgment."""
 
     index: int
 
 
 class Waiting:
-    """A value that the leader has, and a majority not yet."""
+    """A write that is not yet on a majority."""
 
     __slots__ = ("client", "have", "msg_id")
 
@@ -68,7 +69,7 @@ class Waiting:
 
 
 class Server:
-    """n1 leads for ever; the others follow, and would lose patience."""
+    """A node. n1 is the permanent leader; the followers only reset their election timers."""
 
     def __init__(self, context: Context) -> None:
         self.id = context.id
@@ -83,7 +84,6 @@ class Server:
         }
 
     def on_start(self, out: Outbox) -> None:
-        """Begin to lead, or to wait."""
         if self.id == "n1":
             out.note("leads", 1)
             out.set_timer("heartbeat", 50 * MS)
@@ -91,34 +91,29 @@ class Server:
             out.set_timer("election", 300 * MS)
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Tell all that the leader lives."""
         if name == "heartbeat":
-            self.tell(Append(self.index, None), out)
+            self.broadcast(Append(self.index, None), out)
             out.set_timer(name, 50 * MS)
 
     def on_message(self, sender: str, message: Message, out: Outbox) -> None:
-        """Each type of message has its handler."""
         self.handlers[type(message)](sender, message, out)
 
-    def tell(self, append: Append, out: Outbox) -> None:
-        """Send it to all followers."""
+    def broadcast(self, append: Append, out: Outbox) -> None:
         for peer in self.others:
             out.send(peer, append)
 
     def on_write(self, sender: str, message: Write, out: Outbox) -> None:
-        """Take a value in."""
         self.index += 1
         self.waiting[self.index] = Waiting(sender, message.msg_id)
         out.note("appended", self.index, 1, message.value)
-        self.tell(Append(self.index, message.value), out)
+        self.broadcast(Append(self.index, message.value), out)
 
     def on_append(self, sender: str, message: Append, out: Outbox) -> None:
-        """Wait for the next sign of life."""
         out.set_timer("election", 300 * MS)
         out.send(sender, Appended(message.index))
 
-    def on_appended(self, sender: str, message: Appended, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """Answer the client when a majority has its value."""
+    def on_appended(self, sender: str, message: Appended, out: Outbox) -> None:  # noqa: ARG002  # common handler signature
+        """Reply to the client once a majority has its value."""
         waiting = self.waiting.get(message.index)
         if waiting is None:
             return
@@ -130,26 +125,24 @@ class Server:
 
 
 class Writer:
-    """Asks the leader."""
+    """A client that sends every write to the leader."""
 
     def __init__(self, context: Context) -> None:
         self.leader = context.peers[0]
         self.msg_id = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Send the value."""
         self.msg_id += 1
         assert isinstance(invocation.argument, int)
         out.send(self.leader, Write(self.msg_id, invocation.argument))
 
-    def on_message(self, sender: str, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # as all handlers
-        """It is written."""
+    def on_message(self, sender: str, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # common handler signature
         assert isinstance(message, Written)
         if message.in_reply_to == self.msg_id:
             out.complete("ok")
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:
-        """There is none."""
+        """Do nothing; this client sets no timers."""
 
 
 HEARTBEAT = System(
@@ -160,7 +153,7 @@ HEARTBEAT = System(
 
 
 def heartbeat_plan(seconds: int, nodes: int = 5, clients: int = 5) -> Plan:
-    """Writes for so many virtual seconds; a write takes about 6 ms, and the next begins 10 ms later."""
+    """Return a plan of `seconds` virtual seconds. A write takes about 6 ms, and the next starts 10 ms later."""
     end_ns = seconds * SECOND
     values = count(1)
     return Plan(
@@ -177,7 +170,7 @@ def heartbeat_plan(seconds: int, nodes: int = 5, clients: int = 5) -> Plan:
 
 
 def pair_ns() -> float:
-    """What one heappush and heappop cost: a new entry at a pseudo-random distance, as messages have."""
+    """Return the CPU time of one heappush and heappop, with entries at pseudo-random distances like messages."""
     heap = [(number * 100, number, None, None, None) for number in range(HEAP)]
     distances = [(number * 7919) % 2400 for number in range(1024)]
     began = process_time()
@@ -189,19 +182,19 @@ def pair_ns() -> float:
 
 
 class Figure(msgspec.Struct, frozen=True):
-    """What a workload costs: CPU nanoseconds for a message, and for a pair of the yardstick around it."""
+    """CPU nanoseconds per message, and per push-pop pair measured before and after."""
 
     message_ns: float
     pair_ns: float
 
     @property
     def pairs(self) -> float:
-        """How many pairs a message costs."""
+        """The cost of a message in push-pop pairs."""
         return self.message_ns / self.pair_ns
 
 
 def measure(plans: Sequence[Plan], system: System) -> Figure:
-    """Run them all, digests and all, between two measurements of the yardstick."""
+    """Run the plans between two measurements of the baseline."""
     before = pair_ns()
     began = process_time()
     messages = sum(run_plan(plan, system).messages for plan in plans)
@@ -210,7 +203,7 @@ def measure(plans: Sequence[Plan], system: System) -> Figure:
 
 
 def row(name: str, plans: Sequence[Plan], system: System, rounds: int, wanted: str) -> tuple[str, ...]:
-    """The best of some rounds, beside what it should be."""
+    """Return a table row with the best of `rounds` measurements and the target."""
     runs = [run_plan(plan, system) for plan in plans]
     best = min((measure(plans, system) for _ in range(rounds)), key=lambda figure: figure.pairs)
     messages = sum(run.messages for run in runs)
@@ -228,13 +221,10 @@ def row(name: str, plans: Sequence[Plan], system: System, rounds: int, wanted: s
 
 
 def main() -> None:
-    """Measure, and print a table."""
-    parser = argparse.ArgumentParser(description="How fast the world turns, beside a bare heap in the same run.")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seconds", type=int, default=20, help="virtual seconds of the heartbeat")
-    parser.add_argument(
-        "--seeds", type=int, default=40, help="plans of Raft, with and without its nemesis, 5 nodes each"
-    )
-    parser.add_argument("--rounds", type=int, default=5, help="the best of so many is what counts")
+    parser.add_argument("--seeds", type=int, default=40, help="number of five-node Raft plans, with and without faults")
+    parser.add_argument("--rounds", type=int, default=5, help="report the best of this many rounds")
     options = parser.parse_args()
     calm, storms = (
         [
@@ -244,7 +234,7 @@ def main() -> None:
         for profile in ("calm", "storm")
     )
     table = Table(title="simulation")
-    for column in ("workload", "messages", "messages/s", "ns", "ns per pair", "pairs", "x real time", "wanted"):
+    for column in ("workload", "messages", "messages/s", "ns", "ns per pair", "pairs", "x real time", "target"):
         table.add_column(column, justify="right")
     table.add_row(*row("heartbeat", [heartbeat_plan(options.seconds)], HEARTBEAT, options.rounds, "8 pairs at most"))
     table.add_row(*row("raft-kv, calm", calm, RAFT, options.rounds, "14 pairs at most"))

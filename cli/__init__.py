@@ -1,6 +1,6 @@
-"""The command line: `upheld verify`, `run`, `replay`, `check`, `stress`, `show`, `report`, and what helps them.
+"""The `upheld` command line.
 
-Each command is a module of its own here. Whatever is heavy is imported inside of it, so that `upheld --help` is quick.
+Each command has its own module and imports its heavy dependencies inside its function, so that start-up stays fast.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from .signals import stopped_by_signals
 from .status import Status
 
 BROKEN: Final = 70
-"""The exit status when upheld itself has a bug (EX_SOFTWARE of sysexits.h): it must not look like a verdict."""
+"""Exit status for a bug in upheld (EX_SOFTWARE in sysexits.h), distinct from the status of every verdict."""
 
 NAMES: Final = (
     "verify", "run", "exhaust", "replay", "check", "stress", "live", "maelstrom", "node", "show", "report", "list", "explain",
@@ -34,7 +34,7 @@ NAMES: Final = (
 
 
 class _Loaded(Mapping[str, click.Command]):
-    """The commands; the module of one is imported when somebody asks for it."""
+    """The commands by name. A command's module is imported on first use."""
 
     def __getitem__(self, name: str) -> click.Command:
         if name not in NAMES:
@@ -51,27 +51,27 @@ class _Loaded(Mapping[str, click.Command]):
 
 
 def _answer(context: click.Context, option: click.Parameter, is_wanted: object) -> None:
-    """Do what an option asks for that stands in the place of a command."""
+    """Handle an option that replaces the command, such as `--version`."""
     if is_wanted and not context.resilient_parsing:
         from .completion import install, script
         from .version import version
 
-        told = version() if option.name == "version" else (script if option.name == "show_completion" else install)(app)
-        write(f"{told}\n")
+        text = version() if option.name == "version" else (script if option.name == "show_completion" else install)(app)
+        write(f"{text}\n")
         context.exit()
 
 
 app: Final = Commands(
     "upheld",
-    cast("dict[str, click.Command]", _Loaded()),  # none is added
-    help="""Does a distributed system do what it claims? Run it under faults, record what clients saw, judge the history.
+    cast("dict[str, click.Command]", _Loaded()),  # no command is added later
+    help="""Test distributed systems with consistency checking, deterministic simulation, fault injection and model checking.
 
-    Exit status: 0 upheld, 1 refuted, 2 misuse, malformed input or unwritable output, 3 undecided, 130 interrupted.
+    Exit status: 0 upheld, 1 refuted, 2 invalid usage, invalid input or unwritable output, 3 undecided, 130 interrupted.
     """,
     params=[
-        click.Option([name], is_flag=True, is_eager=True, expose_value=False, callback=_answer, help=told)
-        for name, told in {
-            "--version": "The version, and the engine that serves.",
+        click.Option([name], is_flag=True, is_eager=True, expose_value=False, callback=_answer, help=text)
+        for name, text in {
+            "--version": "Show the version and the active backend.",
             "--install-completion": "Install completion for the current shell.",
             "--show-completion": "Show completion for the current shell, to copy it or customize the installation.",
         }.items()
@@ -82,30 +82,28 @@ app: Final = Commands(
 
 def main() -> None:
     """Run the command that `sys.argv` names, and exit with its status."""
-    if sys.stdout is None:  # somebody closed it, and wants to hear nothing
+    if sys.stdout is None:  # standard output was closed; discard the output
         sys.stdout = Path(os.devnull).open("w", encoding="utf-8")  # noqa: SIM115  # until the end
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
-            stream.reconfigure(
-                errors="backslashreplace"
-            )  # a path or a sign that the terminal cannot show is no failure
+            stream.reconfigure(errors="backslashreplace")  # escape characters that the terminal cannot show
     with stopped_by_signals() as stopped:
         status = _run()
     if status == Status.INTERRUPTED and stopped.by:
         complain(f"stopped by {stopped.by.name}")
         status = 128 + stopped.by
-    atexit.register(gc.freeze)  # a process that ends need not collect its modules
+    atexit.register(gc.freeze)  # skip the final garbage collection
     sys.exit(status)
 
 
 def _run() -> int:
-    """Run the command; answers the exit status, whatever happens."""
+    """Run the command and return its exit status, also if it raises."""
     try:
         try:
             return _invoke()
         finally:
             with standard_output():
-                pass  # what click has printed is written, or it is said here that it cannot be
+                pass  # flush click's output, or report that it cannot be written
     except SystemExit as end:
         return int(end.code or 0)
     except UpheldError as error:
@@ -113,22 +111,22 @@ def _run() -> int:
         return Status.MISUSE
     except KeyboardInterrupt:
         return Status.INTERRUPTED
-    except OSError as error:  # a full disk, a folder that is gone: nothing of ours
+    except OSError as error:  # a problem in the environment, such as a full disk
         complain(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))
         return Status.MISUSE
     except Exception:  # noqa: BLE001  # shown in full; status 1 would say 'refuted'
         import traceback
 
         traceback.print_exc()
-        complain("this is a bug of upheld, and no verdict")
+        complain("internal error: this is a bug in upheld, and there is no verdict")
         return BROKEN
 
 
 def _invoke() -> int:
-    if (asked := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
+    if (request := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
         from .completion import answer
 
-        words, succeeds = answer(app, asked.removeprefix("complete_"))
+        words, succeeds = answer(app, request.removeprefix("complete_"))
         write(words)
         return int(not succeeds)
     try:
@@ -136,5 +134,5 @@ def _invoke() -> int:
     except click.ClickException as error:
         error.show()
         return Status.MISUSE
-    except click.Abort as error:  # click's word for an interrupt, and for an EOFError
+    except click.Abort as error:  # click raises this for KeyboardInterrupt and EOFError
         raise (error.__cause__ or KeyboardInterrupt) from None

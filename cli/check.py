@@ -1,4 +1,4 @@
-"""`upheld check`: verdicts for recorded histories."""
+"""`upheld check`: checks recorded histories."""
 
 from __future__ import annotations
 
@@ -35,21 +35,22 @@ def check(
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
     condition: Annotated[
-        str | None, Option(metavar="strict|durable|local|set", help="A variant of linearizability.")
+        str | None, Option(metavar="strict|durable|local|set", help="Check this variant of linearizability.")
     ] = None,
     reading: Reading,
-    steps: Annotated[int | None, Option(min=1, metavar="N", help="Steps of a search, at most.")] = None,
-    memory: Annotated[str | None, Option(metavar="4G", help="Memory of a search, at most.")] = None,
-    timeout: Annotated[str | None, Option(metavar="S", help="Wall time for each history, at most.")] = None,
+    steps: Annotated[int | None, Option(min=1, metavar="N", help="Stop a search after N steps.")] = None,
+    memory: Annotated[str | None, Option(metavar="SIZE", help="Memory limit for a search, such as 4G.")] = None,
+    timeout: Annotated[str | None, Option(metavar="DURATION", help="Time limit for each history, such as 90s.")] = None,
     excerpt: ExcerptOption = False,
     follow: Annotated[
-        bool, Option("--follow", help="Read on as the file grows, until it is refuted or --timeout is over.")
+        bool, Option("--follow", help="Keep checking as the file grows, until it is refuted or --timeout expires.")
     ] = False,
 ) -> Status:
-    """Judge recorded histories.
+    """Check histories for linearizability or another consistency model.
 
-    With neither --model nor --consistency it says what it can tell, from the header of a history or from its actions:
-    whether it is linearizable, and which consistency models it refutes and upholds. The exit status is about the former.
+    Without --model and --consistency, upheld infers the model from the history's header or actions, checks
+    linearizability, and lists the consistency models that are violated and satisfied. The exit status is then that of
+    linearizability: 0 if upheld, 1 if refuted, 2 on invalid input and 3 if undecided.
     """
     start_quickly()
     from ..checkers.assessment import Question
@@ -78,7 +79,7 @@ def check(
 
 @dataclass
 class _Session:
-    """Many histories, judged one after the other; what one of them lacks is no reason to leave the others."""
+    """Checks histories one after another. An error in one history does not stop the others."""
 
     output: Output
     reading: Reading
@@ -91,11 +92,11 @@ class _Session:
 
     @property
     def done(self) -> int:
-        """How many have been looked at."""
+        """The number of histories processed so far."""
         return len(self.judged) + len(self.errors)
 
     def paths(self, names: Sequence[str]) -> Iterator[str]:
-        """Every history that these names mean, until somebody interrupts."""
+        """Yield the path of every history under these names, until the user interrupts."""
         for name in names:
             try:
                 found = files(name)
@@ -109,38 +110,38 @@ class _Session:
                 yield path
 
     def judge(self, path: str) -> None:
-        """Read, judge, keep the verdicts, and only then show them."""
+        """Read and check one history, and record its verdicts before printing them."""
         from ..checkers.assess import assess
 
         try:
             with blamed(self.question.model):
-                answer = assess(self.reading.read(path), self.question)
-            told = {**answer.told(), "jepsen": self._jepsen(path)}
+                assessment = assess(self.reading.read(path), self.question)
+            report = {**assessment.told(), "jepsen": self._jepsen(path)}
         except UpheldError as error:
             self.refuse(path, error)
             return
         except KeyboardInterrupt:
             self.interrupted = True
             return
-        self.interrupted = answer.interrupted
-        self.judged.append({"path": path, **told})
-        self.output.show(lambda: _brief(path, told) if self.many else _story(path, told))
+        self.interrupted = assessment.interrupted
+        self.judged.append({"path": path, **report})
+        self.output.show(lambda: _brief(path, report) if self.many else _story(path, report))
 
     def follow(self, paths: Sequence[str]) -> None:
-        """Judge one history while it is written."""
+        """Check one history while it is being written."""
         from ..checkers.verdict import describe
         from .following import followed
 
         if len(paths) != 1:
-            raise UsageError("--follow reads one file; start a command for each")
+            raise UsageError("--follow takes one file; run a separate command for each file")
         with self.output.progress(f"following {paths[0]}") as line, blamed(self.question.model):
             verdict, self.interrupted = followed(paths[0], self.reading.options(), self.question, line)
-        told = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
-        self.judged.append({"path": paths[0], **told})
-        self.output.show(lambda: _story(paths[0], told))
+        report = {"verdicts": [{**describe(verdict), "implied_by": ""}], "frontier": None, "jepsen": None}
+        self.judged.append({"path": paths[0], **report})
+        self.output.show(lambda: _story(paths[0], report))
 
     def _jepsen(self, path: str) -> dict[str, Any] | None:
-        """What Jepsen's own checker said, where its results lie beside the history."""
+        """Return Jepsen's own result, if its results file is next to the history."""
         from ..histories.folders import jepsen_result
 
         try:
@@ -151,25 +152,25 @@ class _Session:
         return {"path": result.path, "entry": result.entry, "valid": result.valid} if result else None
 
     def refuse(self, path: str, error: UpheldError) -> None:
-        """This one is no history, or the question makes no sense for it."""
+        """Report a history that is malformed or to which the requested check does not apply."""
         message = str(error) if path in str(error) else f"{path}: {error}"
         self.errors.append({"path": path, "error": message})
         self.output.complain(message)
 
     def end(self) -> Status:
-        """Say what came of all of them."""
+        """Print the summary and return the exit status."""
         from ..checkers.verdict import worst
         from ..reports.story import conclusion
         from ..reports.words import StyledLine, whole
 
-        words = [worst(verdict["verdict"] for verdict in judged["verdicts"]) for judged in self.judged]
+        words = [worst(verdict["verdict"] for verdict in result["verdicts"]) for result in self.judged]
         if words or self.done != 1:
             self.output.show(lambda: conclusion(words, len(self.errors), interrupted=self.interrupted))
         if self.many and {"refuted", "undecided"} & set(words):
-            self.output.show(lambda: StyledLine(("`upheld check` with one of them tells more", "")))
+            self.output.show(lambda: StyledLine(("for details, run `upheld check` on a single history", "")))
         elif words == ["refuted"] and self.judged[0]["path"] != "-":
-            drawn = shlex.join(["upheld", "show", self.judged[0]["path"], *self.own_model])
-            self.output.show(lambda: whole(f"see more: `{drawn}` draws it", "dim"))
+            show_command = shlex.join(["upheld", "show", self.judged[0]["path"], *self.own_model])
+            self.output.show(lambda: whole(f"to see the timeline, run `{show_command}`", "dim"))
         self.output.emit_json({"verdict": worst(words), "histories": self.judged, "errors": self.errors})
         statuses = [status_of(word) for word in words]
         statuses += [Status.MISUSE] if self.errors else []
@@ -177,30 +178,30 @@ class _Session:
         return gravest(statuses)
 
 
-def _brief(path: str, answer: dict[str, Any]) -> RenderableType:
-    """Of one history among many: the verdicts, each with the first sentence about it."""
+def _brief(path: str, assessment: dict[str, Any]) -> RenderableType:
+    """Render each verdict with only the first sentence of its explanation."""
     from ..reports.story import told_briefly
     from ..reports.words import Passage
 
-    return Passage(*(told_briefly(path, verdict) for verdict in answer["verdicts"]))
+    return Passage(*(told_briefly(path, verdict) for verdict in assessment["verdicts"]))
 
 
-def _story(path: str, answer: dict[str, Any]) -> RenderableType:
+def _story(path: str, assessment: dict[str, Any]) -> RenderableType:
     from ..reports.story import jepsen_said, standing, told
     from ..reports.words import Passage
 
-    verdicts, frontier = answer["verdicts"], answer["frontier"]
+    verdicts, frontier = assessment["verdicts"], assessment["frontier"]
     asked = [verdict.get("consistency", "") for verdict in verdicts]
     beyond = standing(frontier, asked) if frontier else None
     shown = (_shown(verdict, verdicts[:place], asked) for place, verdict in enumerate(verdicts))
-    beside = [jepsen_said(answer["jepsen"])] if answer["jepsen"] else []
-    return Passage(*(told(path, verdict) for verdict in shown), *([beyond] if beyond else []), *beside)
+    jepsen_lines = [jepsen_said(assessment["jepsen"])] if assessment["jepsen"] else []
+    return Passage(*(told(path, verdict) for verdict in shown), *([beyond] if beyond else []), *jepsen_lines)
 
 
 def _shown(verdict: dict[str, Any], before: list[dict[str, Any]], asked: list[str]) -> dict[str, Any]:
-    """Without what the verdict that it follows from says beside it, and without a story that was told before."""
+    """Return the verdict without explanations that an earlier or implying verdict already shows."""
     if verdict["implied_by"] and verdict["implied_by"] in asked:
         return {**verdict, "anomaly": None, "notes": []}
     anomaly = verdict["anomaly"]
     same = next((other.get("consistency", "") for other in before if anomaly and other["anomaly"] == anomaly), "")
-    return {**verdict, "anomaly": {**anomaly, "story": [f"the anomaly is that of {same}"]}} if same else verdict
+    return {**verdict, "anomaly": {**anomaly, "story": [f"same anomaly as for {same}"]}} if same else verdict

@@ -1,4 +1,4 @@
-"""Commands and names on Tab: the script that a shell needs for that, and where it goes."""
+"""Shell completion: generates and installs the scripts, and handles their requests."""
 
 from __future__ import annotations
 
@@ -24,16 +24,16 @@ _BASH: Final = f"""_upheld() {{
 }}
 complete -o default -F _upheld upheld
 """
-"""Unlike that of click it offers files where there is no name, and works in the old bash of macOS."""
+"""Unlike click's script, this one falls back to file names and works in the old bash that macOS ships."""
 
 
 def answer(app: click.Command, shell: str) -> tuple[str, bool]:
-    """The words that may follow what was typed, and whether that is a success: for our script of bash, and those of typer."""
+    """Return the completions and a success flag, for our bash script or a script installed by typer."""
     bash, typed = BashComplete(app, {}, "upheld", VARIABLE), os.environ.get("_TYPER_COMPLETE_ARGS", "")
     before = split_arg_string(typed)[1:]
-    is_begun = os.environ.get("_TYPER_COMPLETE_WORD_TO_COMPLETE", typed[-1:].strip())
-    begun = before.pop() if before and is_begun else ""
-    asked = bash.get_completion_args() if shell == "bash" else (before, begun)
+    has_prefix = os.environ.get("_TYPER_COMPLETE_WORD_TO_COMPLETE", typed[-1:].strip())
+    prefix = before.pop() if before and has_prefix else ""
+    asked = bash.get_completion_args() if shell == "bash" else (before, prefix)
     words = [item.value for item in bash.get_completions(*asked) if item.type == "plain"]
     if shell == "zsh":
         return f"compadd -- {shlex.join(words)}" if words else "_files", True
@@ -43,7 +43,7 @@ def answer(app: click.Command, shell: str) -> tuple[str, bool]:
 
 
 def script(app: click.Command) -> str:
-    """What makes the user's shell complete."""
+    """Return the completion script for the user's shell."""
     shell = _shell()
     completion = get_completion_class("powershell" if shell in _POWERSHELL else shell)
     assert completion is not None
@@ -52,21 +52,26 @@ def script(app: click.Command) -> str:
 
 
 def install(app: click.Command) -> str:
-    """Keep the script, and let the shell read it when it starts; answers what to tell the user."""
+    """Save the script, source it from the shell's start-up file, and return a message for the user."""
     if (shell := _shell()) in _POWERSHELL:
-        told = subprocess.run([shell, "-NoProfile", "-Command", "$PROFILE"], capture_output=True, text=True, check=True)  # noqa: S603
-        kept, start = Path(click.get_app_dir("upheld"), "completion.ps1"), Path(told.stdout.strip())
-        reading = ". '{}'".format(str(kept).replace("'", "''"))
+        profile = subprocess.run(  # noqa: S603
+            [shell, "-NoProfile", "-Command", "$PROFILE"], capture_output=True, text=True, check=True
+        )
+        script_path, startup_file = Path(click.get_app_dir("upheld"), "completion.ps1"), Path(profile.stdout.strip())
+        source_line = ". '{}'".format(str(script_path).replace("'", "''"))
     else:
-        kept, start = Path(click.get_app_dir("upheld"), f"completion.{shell}"), Path.home() / _STARTS_WITH[shell]
-        reading = f"source {shlex.quote(str(kept))}"
-    for path in (kept, start):
+        script_path, startup_file = (
+            Path(click.get_app_dir("upheld"), f"completion.{shell}"),
+            Path.home() / _STARTS_WITH[shell],
+        )
+        source_line = f"source {shlex.quote(str(script_path))}"
+    for path in (script_path, startup_file):
         path.parent.mkdir(parents=True, exist_ok=True)
-    kept.write_text(script(app), encoding="utf-8")
-    line = os.fsencode(f"\n{reading}\n")
-    with start.open("ab") as file:
-        file.write(b"" if line in start.read_bytes() else line)
-    return f"{start} reads {kept}: a new terminal completes commands and names"
+    script_path.write_text(script(app), encoding="utf-8")
+    line = os.fsencode(f"\n{source_line}\n")
+    with startup_file.open("ab") as file:
+        file.write(b"" if line in startup_file.read_bytes() else line)
+    return f"added {script_path} to {startup_file}; completion works in new terminals"
 
 
 def _shell() -> str:

@@ -1,4 +1,4 @@
-"""`upheld convert`: from one format of histories to another."""
+"""`upheld convert`: converts a history to another format."""
 
 from __future__ import annotations
 
@@ -19,28 +19,29 @@ BY_SUFFIX: Final = {
     ".txt": "short",
     ".csv": "csv",
 }
-"""The format that the name of a file asks for, without `.gz` or `.zst`."""
+"""The format for each file suffix, ignoring `.gz` and `.zst`."""
 
 
 def convert(
     output: Output,
     source: Annotated[str, Argument(metavar="HISTORY", help="A file, or - for standard input.")],
-    target: Annotated[str, Argument(metavar="FILE", help="What to write; - for standard output.")],
+    target: Annotated[str, Argument(metavar="FILE", help="Output file, or - for standard output.")],
     *,
     to: Annotated[
-        str | None, Option("--to", metavar="F", help="The format to write; by default the name says.")
+        str | None, Option("--to", metavar="F", help="Output format. Default: chosen by the file suffix.")
     ] = None,
     reading: Reading,
 ) -> Status:
-    """Write a history in another format.
+    """Convert a history to another format.
 
-    Written are jsonl (one JSON object a line), json (all in one array), edn and jepsen-json (what Jepsen, Knossos and Elle
-    read), csv (a row an event, without extra fields) and short (for people). The name of FILE says which, and with .gz or .zst at its end that it is compressed.
+    The output formats are jsonl (one JSON object per line), json (one array), edn and jepsen-json (for Jepsen, Knossos
+    and Elle), csv (one row per event, without extra fields) and short (human-readable). The suffix of FILE selects the
+    format; add .gz or .zst to compress it.
     """
     from ..histories.files import convert_history
 
     if output.json and target == "-":
-        raise UsageError("--json and - both want standard output; name a file to write")
+        raise UsageError("--json and - both write to standard output; give an output file")
     written = to or format_of(target)
     done = convert_history(source, target, format=written, options=reading.options())
     output.emit_json(
@@ -50,10 +51,10 @@ def convert(
 
 
 def format_of(name: str) -> str:
-    """The format that a file's name asks for; JSON Lines where it has no ending.
+    """Return the format for a file name, or JSON Lines if it has no suffix.
 
     Raises:
-        UsageError: no format that is written has this ending.
+        UsageError: No writable format has this suffix.
     """
     ending = Path(name.removesuffix(".gz").removesuffix(".zst")).suffix
     if not ending:
@@ -61,6 +62,6 @@ def format_of(name: str) -> str:
     if found := BY_SUFFIX.get(ending.lower()):
         return found
     raise UsageError(
-        f"{name}: no {ending} is written. End the name in {', '.join(BY_SUFFIX)} (and .gz or .zst), or choose a format "
-        "with --to"
+        f"{name}: cannot write {ending} files; use one of the suffixes {', '.join(BY_SUFFIX)} (optionally with .gz or "
+        ".zst), or choose a format with --to"
     )

@@ -1,4 +1,4 @@
-"""`upheld examples`: writes the files that the documents speak of, for those who have installed a package."""
+"""`upheld examples`: copies the documentation's examples out of the installed package."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ SOURCE: Final = Path(__file__).parents[1] / "examples"
 
 
 def examples(
-    output: Output, folder: Annotated[Path, Argument(metavar="[DIR]", help="Where to.")] = Path("examples")
+    output: Output, folder: Annotated[Path, Argument(metavar="[DIR]", help="Target directory.")] = Path("examples")
 ) -> Status:
-    """Write the examples of the documents into a folder.
+    """Copy the documentation's examples into a directory.
 
-    A file that is there and says something else is left alone, and nothing is written.
+    If a file already exists with different content, nothing is written.
     """
     from ..histories.errors import UsageError
     from ..reports.rows import Rows
@@ -26,11 +26,13 @@ def examples(
     files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*.*")) if _is_shown(path)}
     changed = [name for name, content in files.items() if _differs(folder / name, content)]
     if changed:
-        raise UsageError(f"{folder / changed[0]} is there, and is not the example; name another folder")
+        raise UsageError(f"{folder / changed[0]} already exists with different content; choose another directory")
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_bytes(content)
-    output.show(lambda: Rows(("file", "what"), [(str(folder / name), _about(text)) for name, text in files.items()]))
+    output.show(
+        lambda: Rows(("file", "description"), [(str(folder / name), _about(text)) for name, text in files.items()])
+    )
     output.emit_json({"folder": str(folder.absolute()), "files": [name.as_posix() for name in files]})
     return Status.UPHELD
 
@@ -44,7 +46,7 @@ def _differs(path: Path, content: bytes) -> bool:
 
 
 def _about(content: bytes) -> str:
-    """The first line of what a Python file says of itself."""
+    """Return the first line of a Python file's docstring."""
     try:
         return (ast.get_docstring(ast.parse(content)) or "").partition("\n")[0]
     except SyntaxError:

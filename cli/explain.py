@@ -1,18 +1,18 @@
-"""`upheld explain`: what a consistency model demands and how it hangs together with others; what other names mean."""
+"""`upheld explain`: describes a consistency model, an anomaly, or any name that `upheld list` shows."""
 
 from __future__ import annotations
 
 from typing import Annotated, Any, Final
 
 from ..histories.errors import no_such
-from .listing import LISTS, cell
+from .listing import LABELS, LISTS, cell
 from .options import named
 from .output import Output
 from .parameters import Argument
 from .status import Status
 
 ELSEWHERE: Final = ("claims", "mutants", "systems", "models", "faults", "profiles")
-"""The lists whose names are explained by their rows."""
+"""The lists whose entries are described by their row in `upheld list`."""
 
 
 def explain(
@@ -21,7 +21,7 @@ def explain(
         str,
         Argument(
             autocompletion=named("consistency", "claims", "mutants", "systems", "models", "faults"),
-            help="A consistency model, a kind of anomaly such as G-single, or whatever `upheld list` names.",
+            help="A consistency model, an anomaly such as G-single, or any name from `upheld list`.",
         ),
     ],
 ) -> Status:
@@ -34,16 +34,20 @@ def explain(
     from ..specs.consistency.vocabulary import ANOMALIES
 
     if name in ANOMALIES or name in MODELS:
-        told = _anomaly(name) if name in ANOMALIES else _model(name)
-        output.show(lambda: facts_table({heading: _lines(value) for heading, value in told.items() if value}))
-        output.emit_json(told)
+        description = _anomaly(name) if name in ANOMALIES else _model(name)
+        output.show(
+            lambda: facts_table(
+                {LABELS.get(heading, heading): _lines(value) for heading, value in description.items() if value}
+            )
+        )
+        output.emit_json(description)
         return Status.UPHELD
     listed = _listed(name)
     if not listed:
         known = (row[what.removesuffix("s")] for what in ELSEWHERE for row in LISTS[what]([]))
         raise no_such("consistency model, anomaly, claim or system", name, (*MODELS, *ANOMALIES, *dict.fromkeys(known)))
     facts = [
-        facts_table({key: [cell(value)] for key, value in row.items() if value})
+        facts_table({LABELS.get(key, key): [cell(value)] for key, value in row.items() if value})
         for rows in listed.values()
         for row in rows
     ]
@@ -53,7 +57,7 @@ def explain(
 
 
 def _listed(name: str) -> dict[str, Any]:
-    """The rows of that name, by the list that has them."""
+    """Return the rows with this name, grouped by list."""
     found = {what: [row for row in LISTS[what]([]) if row[what.removesuffix("s")] == name] for what in ELSEWHERE}
     return {what: rows for what, rows in found.items() if rows}
 
@@ -93,7 +97,7 @@ def _anomaly(name: str) -> dict[str, Any]:
 
 
 def _lines(value: Any) -> list[str]:
-    """Sentences each on a line, names one after the other; without the formulas, which `--json` has."""
+    """Format a value with one sentence per line, or names on one line. Formulas appear only in `--json`."""
     if not isinstance(value, list):
         return [value]
     return [each.partition(" [")[0] for each in value] if any(" " in each for each in value) else [", ".join(value)]

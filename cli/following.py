@@ -1,4 +1,4 @@
-"""`upheld check --follow`: reads a file or a pipe as it grows."""
+"""`upheld check --follow`: checks a file or a pipe as it grows."""
 
 from __future__ import annotations
 
@@ -24,15 +24,18 @@ from .progress import ProgressLine
 
 PIECE_BYTES: Final = 1 << 16
 PAUSE_S: Final = 0.2
-"""So long it waits for more, and so long at least between two looks at what has come."""
+"""Polling interval for new input, and the minimum time between two checks."""
 
 
 def followed(path: str, reading: ReadingOptions, question: Question, line: ProgressLine) -> tuple[Verdict, bool]:
-    """The verdict at the first violation, the end of a pipe or that of the time; and whether somebody interrupted before.
+    """Check the input until the first violation, the end of the pipe or the timeout.
+
+    Returns:
+        The verdict, and whether the user interrupted the check.
 
     Raises:
-        UsageError: the file became shorter.
-        MalformedHistory: it is no history.
+        UsageError: The file was truncated.
+        MalformedHistory: The input is not a valid history.
     """
     until = monotonic() + (inf if question.timeout_s is None else question.timeout_s)
     with (
@@ -42,7 +45,7 @@ def followed(path: str, reading: ReadingOptions, question: Question, line: Progr
         due, unread = monotonic() + PAUSE_S, tuple[str, ...]()
         try:
             for lines, rest in _lines(file.fileno(), path, reading, until):
-                unread = ("the last line has no end yet, and was not judged",) if rest.strip() else ()
+                unread = ("the last line is incomplete and was not checked",) if rest.strip() else ()
                 if not follower.add_lines(lines) and (began := monotonic()) > due:
                     line.told = f"following {path}: {follower.verdict().operations:,} operations"
                     due = monotonic() + max(PAUSE_S, 4 * (monotonic() - began))
@@ -55,16 +58,16 @@ def followed(path: str, reading: ReadingOptions, question: Question, line: Progr
 
 
 def _lines(file: int, path: str, reading: ReadingOptions, until: float) -> Iterator[tuple[bytes, bytes]]:
-    """Whole lines as they are written, or nothing after a pause, with the line that is begun.
+    """Yield the complete lines read since the last poll, together with the incomplete last line.
 
-    What the file holds when the time is over is still read.
+    Data that is in the file when the time limit expires is still read.
     """
     is_file = stat.S_ISREG(os.fstat(file).st_mode)
     rest, taken, size = b"", 0, os.fstat(file).st_size
     while (is_in_time := monotonic() < until) or (is_file and taken < size):
         size = os.fstat(file).st_size if is_in_time else size
         if is_file and os.fstat(file).st_size < taken:
-            raise UsageError(f"{path} became shorter while it was followed; start again")
+            raise UsageError(f"{path} was truncated while it was being followed; run the command again")
         is_ready = is_file or bool(select.select([file], [], [], PAUSE_S)[0])
         more = os.read(file, PIECE_BYTES) if is_ready else b""
         if is_ready and not more:

@@ -1,4 +1,4 @@
-"""`upheld list`: what there is, printed from the registries."""
+"""`upheld list`: prints the contents of the registries."""
 
 from __future__ import annotations
 
@@ -15,9 +15,22 @@ if TYPE_CHECKING:
 
 Rows: TypeAlias = list[dict[str, Any]]
 
+LABELS: Final = {
+    "promises": "guarantee",
+    "demands": "axioms",
+    "decided by": "checker",
+    "breaks": "planted bug",
+    "does": "effect",
+    "what": "description",
+    "written": "writable",
+    "sizes": "cluster sizes",
+    "minimum": "minimum operations",
+}
+"""Headings for the terminal, by JSON field. The field names are part of the stable interface."""
+
 
 def lists(incomplete: str) -> list[str]:
-    """The lists whose names begin so."""
+    """Return the list names that start with `incomplete`, for shell completion."""
     return [name for name in LISTS if name.startswith(incomplete)]
 
 
@@ -32,43 +45,45 @@ def list_known(
     ],
     modules: Annotated[
         list[str] | None,
-        Argument(metavar="[SYSTEM | MODULE]...", help="Only what belongs to these systems; plug-ins to look into."),
+        Argument(metavar="[SYSTEM | MODULE]...", help="Systems to restrict the list to, or plugins to load."),
     ] = None,
     *,
-    matrix: Annotated[bool, Option("--matrix", help="With mutants: which claims refute each of them.")] = False,
-    details: Annotated[bool, Option("--details", help="Everything, however long it is.")] = False,
+    matrix: Annotated[bool, Option("--matrix", help="With mutants, show the claims that detect each one.")] = False,
+    details: Annotated[bool, Option("--details", help="Show the full list, however long.")] = False,
 ) -> Status:
-    """List what there is; a list that is longer than a page in short.
+    """List systems, claims, models, faults, mutants or formats.
 
-    `upheld explain` has more about each name.
+    A list longer than a page is abbreviated. Use `upheld explain NAME` for details on one entry.
     """
     from ..histories.errors import UsageError
     from ..reports.lists import Listed
     from ..reports.rows import Rows as Table
 
     if matrix and what != "mutants":
-        raise UsageError(f"--matrix tells which claims refute mutants; it says nothing about {what}")
-    asked = modules or []
-    rows = (_matrix if matrix else LISTS[one_of("list", what, LISTS)])(asked)
+        raise UsageError(f"--matrix applies only to mutants, not to {what}; run `upheld list mutants --matrix`")
+    requested = modules or []
+    rows = (_matrix if matrix else LISTS[one_of("list", what, LISTS)])(requested)
     entries = [_entry(what, row) for row in rows]
-    if what != "claims" and (groups := {entry.group for entry in entries} & set(asked)):
+    if what != "claims" and (groups := {entry.group for entry in entries} & set(requested)):
         rows = [row for row, entry in zip(rows, entries, strict=True) if entry.group in groups]
         entries = [entry for entry in entries if entry.group in groups]
     headings = list(rows[0]) if rows else [what]
-    table = Table(headings, [[cell(row[name]) for name in headings] for row in rows])
-    command = ["upheld", "list", what, *(["--matrix"] if matrix else []), *asked]
+    table = Table(
+        [LABELS.get(name, name) for name in headings], [[cell(row[name]) for name in headings] for row in rows]
+    )
+    command = ["upheld", "list", what, *(["--matrix"] if matrix else []), *requested]
     output.show(lambda: table if details else Listed(table, entries, " ".join(command)))
     output.emit_json({what: rows})
     return Status.UPHELD
 
 
 def registry_of(names: Iterable[str]) -> Registry:
-    """The systems and claims that a command knows: all that is installed, and the modules among these names.
+    """Return the registry of installed systems and claims, plus those of the modules among `names`.
 
-    A plug-in that is broken is reported, and left out.
+    An installed plugin that fails to load is reported and skipped.
 
     Raises:
-        UsageError: a module that was named is broken.
+        UsageError: A module in `names` fails to load.
     """
     from ..claims.registry import open_registry
 
@@ -79,18 +94,18 @@ def registry_of(names: Iterable[str]) -> Registry:
 
 
 def _entry(what: str, row: dict[str, Any]) -> Entry:
-    """A row in short. Claims belong to what stands before the dot in their names."""
+    """Abbreviate a row. A claim is grouped by the part of its id before the dot."""
     from ..reports.lists import Entry
 
     name = str(row[what.removesuffix("s")])
     about = next(
-        (row[told] for told in ("promises", "does", "statement", "breaks") if told in row), [*row.values()][-1]
+        (row[field] for field in ("promises", "does", "statement", "breaks") if field in row), [*row.values()][-1]
     )
     return Entry(row.get("system", name.partition(".")[0]), name, cell(about))
 
 
 def cell(value: Any) -> str:
-    """A value of a row as text."""
+    """Format a table cell."""
     if isinstance(value, bool):
         return "yes" if value else "no"
     return ", ".join(map(str, value)) if isinstance(value, list) else str(value)
@@ -111,11 +126,11 @@ def _systems(modules: list[str]) -> Rows:
 def _claims(modules: list[str]) -> Rows:
     registry = registry_of(modules)
     claims = registry.claims.values()
-    asked = set(modules) & {*registry.systems, *(claim.id.partition(".")[0] for claim in claims)}
+    requested = set(modules) & {*registry.systems, *(claim.id.partition(".")[0] for claim in claims)}
     return [
         {"claim": claim.id, "kind": claim.kind, "variants": list(claim.variants), "statement": claim.statement}
         for claim in claims
-        if not asked or claim.id.partition(".")[0] in asked or registry.system_of(claim) in asked
+        if not requested or claim.id.partition(".")[0] in requested or registry.system_of(claim) in requested
     ]
 
 

@@ -1,4 +1,4 @@
-"""Options that several commands share, and how their values are read."""
+"""Options shared by several commands, and parsers for option values."""
 
 from __future__ import annotations
 
@@ -18,24 +18,27 @@ if TYPE_CHECKING:
 
 
 def named(*lists: str) -> Callable[[str], list[str]]:
-    """What completes a name of one of these lists; of several names that are joined by commas, the last one."""
+    """Return a shell completer for the names in these lists. In a comma-separated value it completes the last name."""
 
     def complete(incomplete: str) -> list[str]:
         from .listing import LISTS
 
-        before, comma, begun = incomplete.rpartition(",")
-        with redirect_stderr(StringIO()):  # whoever types has no use for a word about a broken plug-in
+        before, comma, prefix = incomplete.rpartition(",")
+        with redirect_stderr(StringIO()):  # do not print plugin errors while the user is typing
             names = dict.fromkeys(row[what.removesuffix("s")] for what in lists for row in LISTS[what]([]))
-        return [f"{before}{comma}{name}" for name in names if name.startswith(begun) and ":" not in name]
+        return [f"{before}{comma}{name}" for name in names if name.startswith(prefix) and ":" not in name]
 
     return complete
 
 
-StoreOption = Annotated[Path, Option("--store", envvar="UPHELD_STORE", metavar="DIR", help="Where runs are kept.")]
+StoreOption = Annotated[Path, Option("--store", envvar="UPHELD_STORE", metavar="DIR", help="Directory for saved runs.")]
 ModelOption = Annotated[
     str | None,
     Option(
-        "--model", metavar="M", autocompletion=named("models"), help="`upheld list models`, or your own file.py:Model."
+        "--model",
+        metavar="NAME",
+        autocompletion=named("models"),
+        help="Model from `upheld list models`, or file.py:Model.",
     ),
 ]
 ConsistencyOption = Annotated[
@@ -44,14 +47,12 @@ ConsistencyOption = Annotated[
         "--consistency",
         metavar="C,...",
         autocompletion=named("consistency"),
-        help="What is asked of a history: ids, or families such as causal.",
+        help="Consistency models to check: ids, or families such as causal.",
     ),
 ]
 ExcerptOption = Annotated[
     bool,
-    Option(
-        "--excerpt", help="The history is a part of a longer one: what nobody in it wrote, somebody outside may have."
-    ),
+    Option("--excerpt", help="Treat the history as part of a longer one: values may have been written outside it."),
 ]
 
 STORE: Final = Path("runs")
@@ -61,46 +62,34 @@ _SIZES: Final = {"M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
 
 
 def seconds(text: str | None, option: str) -> float | None:
-    """A duration such as `90`, `90s`, `2m` or `1h`, in seconds.
-
-    Raises:
-        UsageError: it is none.
-    """
+    """Parse a duration such as `90`, `90s`, `2m` or `1h` into seconds, or raise `UsageError`."""
     if text is None:
         return None
     match = re.fullmatch(r"(\d+(?:\.\d+)?)([smh]?)", text)
     if match is None:
-        raise UsageError(f"{option}: {text!r} is no duration; say 90s, 2m or 1h")
+        raise UsageError(f"{option}: {text!r} is not a duration; use a value such as 90s, 2m or 1h")
     return float(match[1]) * _UNITS[match[2]]
 
 
 def times(text: str | None, option: str) -> tuple[int | None, int | None]:
-    """A span such as `80ms..1.5s`, `2s..` or `..90ms`, in nanoseconds; None where it has no end.
-
-    Raises:
-        UsageError: it is none.
-    """
+    """Parse a range such as `80ms..1.5s` or `2s..` into nanoseconds (None if open), or raise `UsageError`."""
     if text is None:
         return None, None
     moment = r"(?:(\d+(?:\.\d+)?)(ns|us|ms|s|m))?"
     match = re.fullmatch(rf"{moment}\.\.{moment}", text)
     if match is None or text == "..":
-        raise UsageError(f"{option}: {text!r} is no span of time; say 80ms..1.5s, 2s.. or ..90ms")
+        raise UsageError(f"{option}: {text!r} is not a time range; use a value such as 80ms..1.5s, 2s.. or ..90ms")
     since, until = (match[1], match[2]), (match[3], match[4])
     return _nanoseconds(*since), _nanoseconds(*until)
 
 
 def nanoseconds(text: str | None, option: str) -> int | None:
-    """A time such as `5ms` or `1.5s`, in nanoseconds.
-
-    Raises:
-        UsageError: it is none.
-    """
+    """Parse a duration such as `5ms` or `1.5s` into nanoseconds, or raise `UsageError`."""
     if text is None:
         return None
     match = re.fullmatch(r"(\d+(?:\.\d+)?)(ns|us|ms|s|m)", text)
     if match is None:
-        raise UsageError(f"{option}: {text!r} is no time; say 5ms, 200us or 1s")
+        raise UsageError(f"{option}: {text!r} is not a duration; use a value such as 5ms, 200us or 1s")
     return _nanoseconds(match[1], match[2])
 
 
@@ -109,19 +98,15 @@ def _nanoseconds(number: str | None, unit: str) -> int | None:
 
 
 def size(text: str, option: str) -> int:
-    """An amount of memory such as `800M` or `4G`, in bytes.
-
-    Raises:
-        UsageError: it is none.
-    """
+    """Parse a memory size such as `800M` or `4G` into bytes, or raise `UsageError`."""
     match = re.fullmatch(r"([1-9]\d*)([MGT])", text)
     if match is None:
-        raise UsageError(f"{option}: {text!r} is no amount of memory; say 800M or 4G")
+        raise UsageError(f"{option}: {text!r} is not a memory size; use a value such as 800M or 4G")
     return int(match[1]) * _SIZES[match[2]]
 
 
 def json_value(text: str) -> Value:
-    """A value as JSON; a word that is no JSON stands for itself, as a string."""
+    """Parse `text` as JSON, or return it as a string if it is not valid JSON."""
     from ..histories.values import freeze
 
     try:

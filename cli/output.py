@@ -1,4 +1,4 @@
-"""How a command speaks to whoever called it: text or one JSON object, in colour or plain, or not at all."""
+"""Command output (text, JSON or none), and the adapter that turns a function into a click command."""
 
 from __future__ import annotations
 
@@ -27,25 +27,30 @@ if TYPE_CHECKING:
 
 
 UNLIMITED: Final = 100_000
-"""The width of what is no terminal: lines are never broken, so that they can be searched."""
+"""Line width if the output is not a terminal. Lines are not wrapped, so that they can be searched."""
 
 SHARED: Final[Mapping[str, Any]] = {
-    "json": Annotated[bool, Option("--json", help="One JSON object on standard output, and nothing else.")],
-    "seed": Annotated[int | None, Option("--seed", help="The first seed of whatever luck there is.", min=0)],
-    "quiet": Annotated[bool, Option("--quiet", "-q", help="Say nothing; the exit status does.")],
-    "no_color": Annotated[bool, Option("--no-color", help="Plain text, also on a terminal.")],
+    "json": Annotated[bool, Option("--json", help="Print the result as one JSON object.")],
+    "seed": Annotated[int | None, Option("--seed", help="Random seed of the first run.", min=0)],
+    "quiet": Annotated[bool, Option("--quiet", "-q", help="Print nothing; only set the exit status.")],
+    "no_color": Annotated[bool, Option("--no-color", help="Disable colored output.")],
 }
-"""The options that every command has."""
+"""The options that every command accepts."""
+
+SEEDED: Final = frozenset({"verify", "run", "exhaust", "stress", "live", "maelstrom", "node", "generate", "trace"})
+"""The commands that use `--seed`. The others accept it but leave it out of their help."""
+
+_HIDDEN_SEED: Final = Annotated[int | None, Option("--seed", help="", min=0, hidden=True)]
 
 
 @dataclass(kw_only=True)
 class Output:
-    """What every command is given: its manner of speaking, and the seed.
+    """The output settings and the seed, passed to every command.
 
     Attributes:
-        json, quiet, color, seed: the options that every command has.
-        started: when, by the monotonic clock.
-        line: the progress that is being reported.
+        json, quiet, color, seed: The values of the shared options.
+        started: The start time, on the monotonic clock.
+        line: The current progress line, if any.
     """
 
     json: bool = False
@@ -61,7 +66,7 @@ class Output:
 
         is_terminal = sys.stdout.isatty()
         return Console(
-            file=io.TextIOWrapper(io.BytesIO(), sys.stdout.encoding),  # all that is drawn is captured
+            file=io.TextIOWrapper(io.BytesIO(), sys.stdout.encoding),  # the output is captured, never written here
             force_terminal=is_terminal or None,
             color_system="auto" if self.color else None,
             width=None if is_terminal else UNLIMITED,
@@ -71,16 +76,16 @@ class Output:
         )
 
     def show(self, draw: Callable[[], RenderableType]) -> None:
-        """Print what `draw` makes, unless JSON or silence was asked for.
+        """Print the result of `draw`, unless `--json` or `--quiet` was given.
 
-        Whatever goes wrong while drawing is reported and changes nothing else: a verdict stands before it is shown.
+        A rendering error is reported, but does not change the verdict or the exit status.
         """
         if self.json or self.quiet:
             return
         try:
             lines = self._lines(draw())
-        except Exception as error:  # noqa: BLE001  # a verdict must not be lost because its picture is
-            self.complain(f"this could not be shown ({type(error).__name__}: {error}); the verdict stands")
+        except Exception as error:  # noqa: BLE001  # a rendering error must not lose the verdict
+            self.complain(f"could not render the output ({type(error).__name__}: {error}); the verdict is unaffected")
             return
         if self.line is not None:
             self.line.clear()
@@ -97,26 +102,26 @@ class Output:
         return drawn.get().splitlines()
 
     def complain(self, message: str) -> None:
-        """One message on standard error."""
+        """Print an error message to standard error."""
         if self.line is not None:
             self.line.clear()
         complain(message)
 
-    def emit_json(self, told: Mapping[str, Any]) -> None:
-        """Print the object, with `timing` as its last member, when JSON was asked for."""
+    def emit_json(self, result: Mapping[str, Any]) -> None:
+        """Print `result` with a final `timing` field, if `--json` was given."""
         if self.json:
             timing = {"seconds": round(monotonic() - self.started, 3)}
             is_unicode = (sys.stdout.encoding or "").lower().startswith("utf")
-            write(json_text.dumps({**told, "timing": timing}, ensure_ascii=not is_unicode, default=_plain) + "\n")
+            write(json_text.dumps({**result, "timing": timing}, ensure_ascii=not is_unicode, default=_plain) + "\n")
 
-    def progress(self, told: str) -> ProgressLine:
-        """A context in which long work reports on standard error."""
-        self.line = ProgressLine(told, silent=self.quiet)
+    def progress(self, text: str) -> ProgressLine:
+        """Return a context manager that shows progress on standard error."""
+        self.line = ProgressLine(text, silent=self.quiet)
         return self.line
 
 
 def _plain(value: Any) -> Any:
-    """What JSON can say of our own structs, and of paths."""
+    """Convert structs and paths to JSON-compatible values."""
     import msgspec  # only when JSON is asked for
 
     return msgspec.to_builtins(value, enc_hook=str)
@@ -126,32 +131,31 @@ def write(text: str) -> None:
     """Write to standard output.
 
     Raises:
-        UsageError: it cannot be written.
+        UsageError: The output cannot be written.
     """
     with standard_output() as out:
         out.write(text)
 
 
 def complain(message: str) -> None:
-    """One message on standard error, if anybody can have it."""
+    """Print an error message to standard error, unless that is closed."""
     with suppress(OSError):
         sys.stderr.write(f"upheld: {message}\n")
 
 
 class Commands(click.Group):
-    """Commands that are listed in the order in which they were given."""
+    """A command group that lists its commands in the order given instead of alphabetically."""
 
-    def list_commands(self, ctx: click.Context) -> list[str]:  # noqa: ARG002  # as click calls it
-        """Their names."""
+    def list_commands(self, ctx: click.Context) -> list[str]:  # noqa: ARG002  # click's signature
         return list(self.commands)
 
 
 def command(
     name: str, function: Callable[Concatenate[Output, ...], Status], epilog: str | None = None
 ) -> click.Command:
-    """A function from a `Output` and its own options to a status, as a command: with the shared options.
+    """Build a click command from a function that takes an `Output` and annotated options, and add the shared options.
 
-    A parameter that is a record of options (a data class) stands for all of its fields.
+    A parameter whose type is a dataclass contributes one option for each of its fields.
     """
 
     def run(*, json: bool, seed: int | None, quiet: bool, no_color: bool, **options: Any) -> Status:
@@ -163,29 +167,30 @@ def command(
         except KeyboardInterrupt:
             return Status.INTERRUPTED
 
-    told = list(inspect.signature(function, eval_str=True).parameters.values())[1:]
-    records: dict[str, Any] = {each.name: each.annotation for each in told if is_dataclass(each.annotation)}
+    declared = list(inspect.signature(function, eval_str=True).parameters.values())[1:]
+    records: dict[str, Any] = {each.name: each.annotation for each in declared if is_dataclass(each.annotation)}
     own = [
         parameter
-        for each in told
+        for each in declared
         for parameter in (
             inspect.signature(each.annotation, eval_str=True).parameters.values() if each.name in records else (each,)
         )
     ]
     defaults = {"json": False, "seed": None, "quiet": False, "no_color": False}
+    annotations = SHARED if name in SEEDED else {**SHARED, "seed": _HIDDEN_SEED}
     shared = [
-        inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=defaults[name], annotation=annotation)
-        for name, annotation in SHARED.items()
+        inspect.Parameter(option, inspect.Parameter.KEYWORD_ONLY, default=defaults[option], annotation=annotation)
+        for option, annotation in annotations.items()
     ]
     parameters = [for_click(each) for each in (*own, *shared)]
     return click.Command(name, callback=run, params=parameters, help=function.__doc__, epilog=epilog)
 
 
 def one_of(option: str, value: str, known: Mapping[str, Any] | tuple[str, ...]) -> str:
-    """The value, when it is known.
+    """Return `value` if it is one of `known`.
 
     Raises:
-        UsageError: it is not; the text says what there is.
+        UsageError: The value is unknown. The message lists the valid choices.
     """
     if value not in known:
         raise no_such("choice", value, known, of=option)

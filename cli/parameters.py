@@ -1,4 +1,4 @@
-"""Options and arguments, as the annotated parameters of a command's function say them."""
+"""Declares click options and arguments through `Annotated` function parameters."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import click
 
 
 class Option:
-    """What is said of an option beside its type and its default; without names it is called as its parameter is."""
+    """The settings of an option other than its type and default. Without `names`, it is named after the parameter."""
 
     def __init__(
         self,
@@ -23,45 +23,47 @@ class Option:
         min: float | None = None,
         max: float | None = None,
         envvar: str | None = None,
+        hidden: bool = False,
         autocompletion: Callable[[str], list[str]] | None = None,
     ) -> None:
         self._names = names
         self._bounds: tuple[Any, Any] = (min, max)
-        self._told: dict[str, Any] = {"help": help, "metavar": metavar, "envvar": envvar}
+        self._hidden = hidden
+        self._settings: dict[str, Any] = {"help": help, "metavar": metavar, "envvar": envvar}
         if autocompletion:
-            self._told["shell_complete"] = lambda _context, _parameter, begun: autocompletion(begun)
+            self._settings["shell_complete"] = lambda _context, _parameter, prefix: autocompletion(prefix)
 
-    def made(self, name: str, kind: Any, default: Any) -> click.Parameter:
-        """The same, as click has it, for a parameter of this name and type."""
-        kind = get_args(kind)[0] if isinstance(kind, UnionType) else kind  # the other one is None
+    def build(self, name: str, kind: Any, default: Any) -> click.Parameter:
+        """Return the click parameter for a function parameter with this name, type and default."""
+        kind = get_args(kind)[0] if isinstance(kind, UnionType) else kind  # `X | None` becomes X
         is_list = get_origin(kind) is list
-        told = {**self._told, "type": self._type(get_args(kind)[0] if is_list else kind)}
-        told["required"] = default is inspect.Parameter.empty
-        if not told["required"] and default is not None:
-            told["default"] = default
+        settings = {**self._settings, "type": self._type(get_args(kind)[0] if is_list else kind)}
+        settings["required"] = default is inspect.Parameter.empty
+        if not settings["required"] and default is not None:
+            settings["default"] = default
         if is_list:
-            told["callback"] = lambda _context, _parameter, values: list(values) or None
-        return self._made(name, told, is_list=is_list)
+            settings["callback"] = lambda _context, _parameter, values: list(values) or None
+        return self._build(name, settings, is_list=is_list)
 
     def _type(self, kind: type) -> Any:
         if self._bounds != (None, None):
             return _Whole(*self._bounds) if kind is int else _Number(*self._bounds)
         return click.Path(path_type=Path, readable=False) if kind is Path else kind
 
-    def _made(self, name: str, told: dict[str, Any], *, is_list: bool) -> click.Parameter:
+    def _build(self, name: str, settings: dict[str, Any], *, is_list: bool) -> click.Parameter:
         word = name.replace("_", "-")
-        names = self._names or (f"--{word}/--no-{word}" if told["type"] is bool else f"--{word}",)
-        told |= {"is_flag": told["type"] is bool or None, "show_default": told.get("default") != ""}
-        return click.Option([*names, name], multiple=is_list, show_envvar=True, **told)
+        names = self._names or (f"--{word}/--no-{word}" if settings["type"] is bool else f"--{word}",)
+        settings |= {"is_flag": settings["type"] is bool or None, "show_default": settings.get("default") != ""}
+        return click.Option([*names, name], multiple=is_list, show_envvar=True, hidden=self._hidden, **settings)
 
 
 class Argument(Option):
-    """The same for an argument."""
+    """The settings of a positional argument."""
 
-    def _made(self, name: str, told: dict[str, Any], *, is_list: bool) -> click.Parameter:
-        if is_list and told["metavar"]:
-            told["metavar"] = told["metavar"].removesuffix("...") + "..."
-        return click.Argument([name], nargs=-1 if is_list else 1, **told)
+    def _build(self, name: str, settings: dict[str, Any], *, is_list: bool) -> click.Parameter:
+        if is_list and settings["metavar"]:
+            settings["metavar"] = settings["metavar"].removesuffix("...") + "..."
+        return click.Argument([name], nargs=-1 if is_list else 1, **settings)
 
 
 class _Whole(click.IntRange):
@@ -72,13 +74,13 @@ class _Number(click.FloatRange):
     name = "number"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        if isnan(number := super().convert(value, param, ctx)):  # which is outside of no bounds
+        if isnan(number := super().convert(value, param, ctx)):  # NaN passes every range check
             self.fail(f"{value!r} is not a valid number.", param, ctx)
         return number
 
 
 def for_click(parameter: inspect.Parameter) -> click.Parameter:
-    """What a parameter such as `runs: Annotated[int, Option(...)] = 5` says."""
-    kind, said = get_args(parameter.annotation)
-    assert isinstance(said, Option)
-    return said.made(parameter.name, kind, parameter.default)
+    """Return the click parameter for a declaration such as `runs: Annotated[int, Option(...)] = 5`."""
+    kind, option = get_args(parameter.annotation)
+    assert isinstance(option, Option)
+    return option.build(parameter.name, kind, parameter.default)

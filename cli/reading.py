@@ -1,4 +1,4 @@
-"""How commands read the histories that they are given."""
+"""The options for reading histories, shared by all commands that take one."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ if TYPE_CHECKING:
     from ..histories.reading import ReadingOptions
 
 UNKNOWN: Final = "unknown"
-"""The word for `--initial` that leaves open what cells hold; the string is `'"unknown"'`, as JSON."""
+"""The value of `--initial` for an unknown initial value. For the string, pass `'"unknown"'` as JSON."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Reading:
-    """The options of every command that reads histories; `histories.files.read_history` has their meaning."""
+    """Command-line options for reading a history. See `read_history` for their meaning."""
 
     format: Annotated[
         str | None,
@@ -31,52 +31,53 @@ class Reading:
             "--format",
             metavar="F",
             autocompletion=named("formats"),
-            help="The format of the input; recognised by content by default.",
+            help="Input format. Default: detected from the content.",
         ),
     ] = None
-    lenient: Annotated[bool, Option("--lenient", help="Leave torn or broken lines out, and say so.")] = False
+    lenient: Annotated[bool, Option("--lenient", help="Skip truncated or malformed lines, and report them.")] = False
     initial: Annotated[
         str | None,
         Option(
             "--initial",
             metavar="JSON",
-            help="What every cell holds at first; absent by default; unknown: nobody knows.",
+            help="Initial value of every register or key, or `unknown`. Default: absent.",
         ),
     ] = None
     failed_cas: Annotated[
-        str, Option("--failed-cas", help="drop: a failed cas says nothing; observe: it saw another value.")
+        str,
+        Option("--failed-cas", help="Ignore a failed cas (drop), or treat it as having seen another value (observe)."),
     ] = "drop"
     nil_read: Annotated[
         str,
-        Option("--nil-read", help="absent: an ok read of null observed absence; unknown: it observed nothing."),
+        Option("--nil-read", help="Treat a null read as a missing value (absent), or as no information (unknown)."),
     ] = "absent"
     columns: Annotated[
         str | None,
         Option(
             "--columns",
             metavar="process=NAME,...",
-            help="What the columns of a table are called, where they have no usual names.",
+            help="Column names of a table, if they are not detected.",
         ),
     ] = None
     encoding: Annotated[
         str | None,
-        Option("--encoding", metavar="E", help="Of a file in an old code page, such as cp1252 or shift_jis."),
+        Option("--encoding", metavar="E", help="Legacy text encoding, such as cp1252 or shift_jis."),
     ] = None
     dates: Annotated[
         str | None,
-        Option("--dates", metavar="day|month", help="What comes first in dates such as 1/3/2026."),
+        Option("--dates", metavar="day|month", help="First field of dates such as 1/3/2026."),
     ] = None
     order: Annotated[
         str | None,
         Option(
             "--order",
             metavar="time|lines",
-            help="What tells which event came first: time (for joined logs of several clients) or lines.",
+            help="Order events by timestamp (for concatenated client logs) or by line.",
         ),
     ] = None
     clock_error: Annotated[
         str | None,
-        Option("--clock-error", metavar="5ms", help="How far the clocks that told the times may be apart."),
+        Option("--clock-error", metavar="DURATION", help="Maximum skew between the recording clocks, such as 5ms."),
     ] = None
 
     def __post_init__(self) -> None:
@@ -90,20 +91,16 @@ class Reading:
 
     @property
     def assumes_initial(self) -> bool:
-        """Whether the command line, and not the file, says what there was at first."""
+        """Whether `--initial` gives an initial value."""
         return self.initial not in {None, UNKNOWN}
 
     @property
     def outside(self) -> Outside:
-        """What values may be that nobody wrote."""
+        """The possible origin of values that no operation in the history wrote."""
         return "start" if self.initial == UNKNOWN else "nothing"
 
     def options(self) -> ReadingOptions:
-        """The same, as the library has them.
-
-        Raises:
-            UsageError: one of them makes no sense.
-        """
+        """Convert to the library's `ReadingOptions`, or raise `UsageError` if an option is invalid."""
         from ..histories.event import MISSING
         from ..histories.reading import ReadingOptions
 
@@ -121,32 +118,30 @@ class Reading:
         )
 
     def read(self, path: str) -> History:
-        """The history in that file, or on standard input for `-`.
+        """Read the history at `path`, or from standard input if it is `-`.
 
         Raises:
-            UsageError: it cannot be read.
-            MalformedHistory: it is no history.
+            UsageError: The file cannot be read.
+            MalformedHistory: The content is not a valid history.
         """
         return self.options().read(path)
 
 
 def columns_named(text: str | None) -> dict[str, str]:
-    """The names of columns by what they mean, from `process=worker,action=verb`.
-
-    Raises:
-        UsageError: a part has no name.
-    """
+    """Parse `process=worker,action=verb` into column names by role, or raise `UsageError`."""
     parts = [part.partition("=") for part in (text or "").split(",") if part.strip()]
     if not all(meaning.strip() and name.strip() for meaning, _, name in parts):
-        raise UsageError(f"--columns: {text!r} names no columns; say process=worker,action=verb")
+        raise UsageError(
+            f"--columns: {text!r} is not a list of ROLE=COLUMN pairs; use a value such as process=worker,action=verb"
+        )
     return {meaning.strip(): name.strip() for meaning, _, name in parts}
 
 
 def files(path: str) -> Sequence[str]:
-    """The file itself; for a directory, every history below it.
+    """Return `path`, or every history below it if it is a directory.
 
     Raises:
-        UsageError: the directory holds none.
+        UsageError: The directory contains no history.
     """
     from ..histories.folders import find_histories
 

@@ -1,4 +1,4 @@
-"""`upheld runs`: what the store holds."""
+"""`upheld runs`: lists the saved runs."""
 
 from __future__ import annotations
 
@@ -8,12 +8,15 @@ from .status import Status
 
 
 def runs(output: Output, *, store: StoreOption = STORE) -> Status:
-    """List the runs that were kept; `upheld show RUN` shows one."""
+    """List the saved runs.
+
+    Use `upheld show RUN` to see one of them.
+    """
     from ..harness import threads as stress
     from ..harness.campaigns.store import Store
     from ..reports.tables import runs_table
 
-    kept = [*Store(store).runs(), *stress.kept(Store(store))]
-    output.show(lambda: runs_table(kept))
-    output.emit_json({"store": str(store.absolute()), "runs": kept})
+    saved = [*Store(store).runs(), *stress.kept(Store(store))]
+    output.show(lambda: runs_table(saved))
+    output.emit_json({"store": str(store.absolute()), "runs": saved})
     return Status.UPHELD

@@ -1,4 +1,4 @@
-"""`upheld show`: a run or a history as a timeline, with the operations of its anomaly marked."""
+"""`upheld show`: draws a run or a history as a timeline and marks the operations of its counterexample."""
 
 from __future__ import annotations
 
@@ -29,27 +29,30 @@ if TYPE_CHECKING:
 
 def show(
     output: Output,
-    subject: Annotated[str, Argument(metavar="RUN-or-HISTORY", help="A file, a run's folder or name, or latest.")],
+    subject: Annotated[
+        str, Argument(metavar="RUN-or-HISTORY", help="A history file, a saved run's directory or name, or `latest`.")
+    ],
     *,
     process: Annotated[list[str] | None, Option(help="Only this process or session; may be repeated.")] = None,
     key: Annotated[str | None, Option(help="Only operations on this key.")] = None,
-    node: Annotated[list[str] | None, Option(help="Only what this node answered; may be repeated.")] = None,
+    node: Annotated[list[str] | None, Option(help="Only operations served by this node; may be repeated.")] = None,
     time: Annotated[
         str | None,
         Option(metavar="FROM..TO", help="Only between these times, such as 80ms..1.5s, 2s.. or ..90ms."),
     ] = None,
-    around: Annotated[int | None, Option(min=0, metavar="N", help="Only what is near event N.")] = None,
-    all: Annotated[bool, Option("--all", help="Everything, however long the history is.")] = False,
+    around: Annotated[int | None, Option(min=0, metavar="N", help="Only the events near event N.")] = None,
+    all: Annotated[bool, Option("--all", help="Show the whole history, however long.")] = False,
     model: ModelOption = None,
     timeout: Annotated[
-        str, Option(metavar="S", help="Wall time for judging a history; the picture comes in any case.")
+        str, Option(metavar="DURATION", help="Time limit for the check; the timeline is drawn regardless.")
     ] = "10s",
     reading: Reading,
     store: StoreOption = STORE,
 ) -> Status:
-    """Draw a history: time runs down, and each process is a column.
+    """Draw a history as a timeline.
 
-    Faults cross the columns, the operations of the anomaly have heavy lines, and those that nobody answered an open end.
+    Time runs down, with one column per process. Faults span all columns, the operations of the counterexample have bold
+    lines, and pending operations have an open end.
     """
     from ..checkers.assessment import Question
     from ..reports.timeline import View
@@ -61,8 +64,8 @@ def show(
         outside=reading.outside,
         timeout_s=seconds(timeout, "--timeout"),
     )
-    with output.progress(f"looking at {subject}"), blamed(question.model):
-        exhibit = find(subject, store, reading, question)
+    with output.progress(f"reading {subject}"), blamed(question.model):
+        report_input = find(subject, store, reading, question)
     view = View(
         processes=tuple(process or ()),
         nodes=tuple(node or ()),
@@ -72,17 +75,17 @@ def show(
         around=around,
         whole=all,
     )
-    output.show(lambda: _drawn(exhibit, view))
-    if output.json:  # it holds every event
-        output.emit_json(exhibit.told())
+    output.show(lambda: _drawn(report_input, view))
+    if output.json:  # expensive: it contains every event
+        output.emit_json(report_input.told())
     return Status.UPHELD
 
 
 def find(subject: str, store: Path, reading: Reading, question: Question) -> Exhibit:
-    """The exhibit that is meant: a file, the folder of a run, or the name of one in the store.
+    """Load `subject`, which is a history file, a run's directory or the name of a saved run.
 
     Raises:
-        UsageError: there is nothing of that name.
+        UsageError: There is no such file or run.
     """
     from ..reports.exhibit import kept
 
@@ -103,7 +106,7 @@ def _in_store(name: str, store: Path) -> Path:
     try:
         return Store(store).find(name)
     except UsageError as error:
-        raise UsageError(f"{name}: there is no such file, and {error}") from error
+        raise UsageError(f"{name}: no such file, and {error}") from error
 
 
 def _judged(path: str, reading: Reading, question: Question) -> Exhibit:
@@ -114,7 +117,7 @@ def _judged(path: str, reading: Reading, question: Question) -> Exhibit:
     return Exhibit(path=path, history=history, verdicts=assess(history, question).told()["verdicts"])
 
 
-def _drawn(exhibit: Exhibit, view: View) -> RenderableType:
+def _drawn(report_input: Exhibit, view: View) -> RenderableType:
     from rich.console import Group
     from rich.text import Text
 
@@ -123,13 +126,13 @@ def _drawn(exhibit: Exhibit, view: View) -> RenderableType:
     from ..reports.timeline import DrawnHistory
     from ..reports.words import subject, tally, whole
 
-    plan = exhibit.plan
+    plan = report_input.plan
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""
-    words = [verdict["verdict"] for verdict in exhibit.verdicts]
-    stories = [
-        told(verdict.get("claim", exhibit.path), verdict, about)
-        for verdict in exhibit.verdicts
+    words = [verdict["verdict"] for verdict in report_input.verdicts]
+    explanations = [
+        told(verdict.get("claim", report_input.path), verdict, about)
+        for verdict in report_input.verdicts
         if verdict["verdict"] != "upheld"
     ]
-    drawing = DrawnHistory(exhibit.history, marked=exhibit.marked, facts=exhibit.facts, view=view)
-    return Group(drawing, Text(), *stories, whole(f"{as_typed(exhibit.path)}: {tally(words)}"))
+    drawing = DrawnHistory(report_input.history, marked=report_input.marked, facts=report_input.facts, view=view)
+    return Group(drawing, Text(), *explanations, whole(f"{as_typed(report_input.path)}: {tally(words)}"))

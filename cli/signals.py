@@ -1,4 +1,4 @@
-"""SIGTERM and SIGHUP: a command that is told to stop ends as if somebody had interrupted it, and tidies up."""
+"""Handles SIGTERM and SIGHUP like Ctrl-C, so that a command cleans up before it exits."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ SIGNALS: Final = tuple(getattr(signal, name) for name in ("SIGTERM", "SIGHUP") i
 
 
 SAME_S: Final = 1.0
-"""Signals that come sooner after one another are one: some programs send each twice."""
+"""Signals within this interval count as one, because some programs send each signal twice."""
 
 
 @dataclass
 class Stopped:
-    """Which signal came last, if any did, and when."""
+    """The last signal received, if any, and its time."""
 
     by: signal.Signals | None = None
     at: float = -SAME_S
@@ -28,25 +28,25 @@ class Stopped:
 
 @contextmanager
 def stopped_by_signals() -> Iterator[Stopped]:
-    """Whatever runs in this context is interrupted when one of these signals comes.
+    """Raise `KeyboardInterrupt` in this context when one of `SIGNALS` arrives.
 
-    One that somebody has chosen to ignore, as `nohup` does, stays so.
+    A signal that is already ignored, as under `nohup`, stays ignored.
     """
     stopped = Stopped()
-    heeded = [number for number in SIGNALS if signal.getsignal(number) is signal.SIG_DFL]
+    handled = [number for number in SIGNALS if signal.getsignal(number) is signal.SIG_DFL]
     if threading.current_thread() is not threading.main_thread():
-        heeded = []
+        handled = []
 
     def stop(number: int, _frame: FrameType | None) -> None:
-        now = os.times().elapsed  # a node may be at work, and then the clocks of `time` are fenced
+        now = os.times().elapsed  # the determinism guards block `time` while a simulated node runs
         if now - stopped.at >= SAME_S:
             stopped.by, stopped.at = signal.Signals(number), now
             raise KeyboardInterrupt
 
-    for number in heeded:
+    for number in handled:
         signal.signal(number, stop)
     try:
         yield stopped
     finally:
-        for number in heeded:
+        for number in handled:
             signal.signal(number, signal.SIG_DFL)

@@ -1,4 +1,4 @@
-"""What keeps a short command short: most of its time is that of imports."""
+"""Start-up tuning for short commands, which spend most of their time on imports."""
 
 from __future__ import annotations
 
@@ -8,13 +8,14 @@ import sys
 from typing import Final
 
 _OBJECTS: Final = 200_000
-"""More than all imports make."""
+"""A garbage collection threshold above the number of objects that all imports allocate."""
 
 
 def start_quickly() -> None:
-    """Collect garbage seldom, and let numpy start no threads for linear algebra: they spin, one to each core.
+    """Make garbage collection rare, and stop numpy from starting a busy-waiting BLAS thread per core.
 
-    This is for commands that run no code of others. A process that has numpy already is somebody else's, and is left alone.
+    Use this only in commands that run no user code. If numpy is already imported, upheld is embedded in another program
+    and nothing is changed.
     """
     if "numpy" not in sys.modules:
         gc.set_threshold(_OBJECTS)

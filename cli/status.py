@@ -1,4 +1,4 @@
-"""What a command says to the shell: its exit status."""
+"""The exit statuses of all commands."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from typing import Final
 
 
 class Status(IntEnum):
-    """The exit statuses, each with its one meaning."""
+    """An exit status."""
 
     UPHELD = 0
     REFUTED = 1
-    MISUSE = 2  # of the command line, or a malformed input
+    MISUSE = 2  # invalid usage or malformed input
     UNDECIDED = 3
     INTERRUPTED = 130
 
 
 GRAVITY: Final = (Status.INTERRUPTED, Status.MISUSE, Status.REFUTED, Status.UNDECIDED, Status.UPHELD)
-"""Of many inputs the gravest decides, in this order."""
+"""The statuses from most to least severe."""
 
 
 def gravest(statuses: Iterable[Status]) -> Status:
-    """The exit status for many inputs; for none it is UPHELD, since nothing was asked."""
+    """Return the most severe status, or UPHELD if there is none."""
     found = set(statuses)
     return next((status for status in GRAVITY if status in found), Status.UPHELD)
 
 
 def status_of(word: str) -> Status:
-    """The exit status for a verdict's word: `upheld`, `refuted` or `undecided`."""
+    """Return the exit status for `upheld`, `refuted` or `undecided`."""
     return Status[word.upper()]

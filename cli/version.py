@@ -1,4 +1,4 @@
-"""`upheld --version`: which upheld this is, and which engine serves."""
+"""`upheld --version`: prints the version and the active backend."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from .. import native
 
 
 def version() -> str:
-    """`upheld 0.1.0 (native engine)`."""
+    """Return a line such as `upheld 0.1.0 (native backend)`."""
     try:
         number = installed("upheld")
     except PackageNotFoundError:
         number = "from a checkout"
-    return f"upheld {number} ({native.ENGINE} engine)"
+    return f"upheld {number} ({native.ENGINE} backend)"

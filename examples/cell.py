@@ -1,9 +1,10 @@
-"""A system of your own: a cell on one node, its client, a workload, and a claim.
+"""A minimal system under test: a register on one node, with its client, a workload and a claim.
 
     upheld verify examples/cell.py
     upheld run examples/cell.py --variant as-written
 
-The reference answers when the value is durable. As written, it only remembers the value, and a crash takes it.
+The reference variant replies once the value is on disk. The as-written variant stores it only in memory, and loses it
+in a crash.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ class Write(Request, frozen=True):
 
 
 class Read(Request, frozen=True):
-    """Ask for the value."""
+    """Read the value."""
 
 
 class Value(Reply, frozen=True):
@@ -50,40 +51,40 @@ class Value(Reply, frozen=True):
 
 
 class Cell:
-    """Keeps the value on its disk."""
+    """Stores the value on disk."""
 
     def __init__(self, context: Context) -> None:
         self.value: int | None = context.stored.get("value")
 
     def on_start(self, out: Outbox) -> None:
-        """It has nothing to do until somebody asks."""
+        """Do nothing until a request arrives."""
 
     def on_message(self, sender: str, message: Message, out: Outbox) -> None:
-        """Answer a request."""
+        """Handle a request and reply."""
         if isinstance(message, Write):
             self.value = message.value
-            self.keep(out)
+            self.persist(out)
         if isinstance(message, Request):
             out.send(sender, Value(in_reply_to=message.msg_id, value=self.value))
 
-    def keep(self, out: Outbox) -> None:
-        """Make the value durable before anybody hears of it."""
+    def persist(self, out: Outbox) -> None:
+        """Write the value to disk before the reply is sent."""
         out.store("value", self.value)
         out.sync()
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """It sets no timers."""
+        """Do nothing; this node sets no timers."""
 
 
 class ForgetfulCell(Cell):
-    """Keeps the value in its memory."""
+    """Stores the value only in memory."""
 
-    def keep(self, out: Outbox) -> None:
-        """Memory is good enough."""
+    def persist(self, out: Outbox) -> None:
+        """Skip the disk write."""
 
 
 class CellClient:
-    """Asks the first node, once."""
+    """Sends each request to the first node, without retries."""
 
     def __init__(self, context: Context) -> None:
         self.node = context.peers[0]
@@ -99,22 +100,22 @@ class CellClient:
                 out.send(self.node, Read(msg_id=self.msg_id))
 
     def on_message(self, sender: str, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # there is one node
-        """The answer is the result of a read; a write has none."""
+        """Complete the operation when its reply arrives."""
         if isinstance(message, Value) and message.in_reply_to == self.msg_id:
             out.complete("ok", message.value)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:
-        """It sets no timers."""
+        """Do nothing; this client sets no timers."""
 
 
 @dataclass(frozen=True)
 class WritesAndReads:
-    """Each client writes and reads; values are unique. Nothing need be answered while the only node is down."""
+    """Random reads and writes of unique values. No `minimum` of successes is required, since the only node can crash."""
 
     minimum: Mapping[str, int] = field(default_factory=dict)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Return all operations of a run."""
         step_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
         planned = [
             PlannedOperation(
@@ -135,7 +136,7 @@ def _variant(nodes: type[Cell], **more: Any) -> Variant:
 
 
 def restarts(evidence: Evidence) -> int:
-    """How often durability was at risk."""
+    """Count the restarts. A run without one does not test durability."""
     return len(evidence.trace.of_kind("restart"))
 
 

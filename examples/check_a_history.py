@@ -1,4 +1,4 @@
-"""Judge a history that somebody recorded: read it, name what it is about, and match the three answers.
+"""Check a recorded history against a model, and handle the three possible verdicts.
 
 Run it as `python examples/check_a_history.py [HISTORY]`.
 """
@@ -14,15 +14,15 @@ STALE = Path(__file__).with_name("stale.jsonl")
 
 
 def main() -> None:
-    """Print one order that explains the history, or why there is none."""
+    """Print a linearization of the history, or explain why there is none."""
     path = sys.argv[1] if len(sys.argv) > 1 else STALE
     match check_linearizability(read_history(path), Register()):
         case Upheld(witness):
-            print("one order that works:", *witness, sep="\n  ")
+            print("linearization:", *witness, sep="\n  ")
         case Refuted(anomaly):
             print(anomaly)
         case Undecided(reason):
-            print("no verdict:", reason)
+            print("undecided:", reason)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,10 @@
-"""Record what the clients of a real server see, and have it judged.
+"""Record the history of a real server's clients, and check it.
 
     python examples/instrumented_client.py          finds stale reads
     python examples/instrumented_client.py fixed    finds none
 
-The server is a dictionary over TCP, on this machine. Each of its connections remembers what it has read, and nobody tells it
-what others have written since. Any client can be instrumented as `put` and `get` do it: one `operation` around each request.
+The server is a local key-value store over TCP. Its bug is that each connection caches values and never invalidates
+them. To instrument any client, wrap each request in `recorder.operation`, as `put` and `get` do.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ CLIENTS, ROUNDS, TIMEOUT_S = 4, 12, 0.05
 
 
 class Server(ThreadingTCPServer):
-    """The dictionary."""
+    """The key-value store."""
 
     daemon_threads = True
     entries: dict[str, int]
@@ -34,78 +34,77 @@ class Server(ThreadingTCPServer):
 
 
 class Connection(StreamRequestHandler):
-    """Answers `get WORD` and `put WORD NUMBER`, a line each."""
+    """Serves `get WORD` and `put WORD NUMBER`, one request per line."""
 
     server: Server
 
     def handle(self) -> None:
-        """Answer until the client has gone."""
-        remembered: dict[str, int] = {}
+        """Serve requests until the client disconnects."""
+        cache: dict[str, int] = {}
         for line in self.rfile:
             match line.decode().split():
                 case ["get", word]:
-                    known = self.server.entries if self.server.is_fixed else remembered
+                    known = self.server.entries if self.server.is_fixed else cache
                     if word not in known and word in self.server.entries:
                         known[word] = self.server.entries[word]
-                    answer = str(known.get(word, "none"))
+                    reply = str(known.get(word, "none"))
                 case ["put", word, number] if int(number) % 10:
-                    self.server.entries[word] = remembered[word] = int(number)
-                    answer = "done"
+                    self.server.entries[word] = cache[word] = int(number)
+                    reply = "done"
                     if int(number) % 17 == 0:
-                        time.sleep(2 * TIMEOUT_S)  # it was done, and nobody will hear of it
+                        time.sleep(2 * TIMEOUT_S)  # the write takes effect, but the client times out
                 case _:
-                    answer = "refused"
-            self.wfile.write(f"{answer}\n".encode())
+                    reply = "refused"
+            self.wfile.write(f"{reply}\n".encode())
 
 
 class RefusedError(Exception):
-    """The server certainly did nothing."""
+    """The server rejected the request, so it definitely had no effect."""
 
 
 class Client:
-    """Speaks with the server; after a time-out by a new connection, since the old one may still answer."""
+    """A client that reconnects after a timeout, because a late reply could still arrive on the old connection."""
 
     def __init__(self, address: tuple[str, int]) -> None:
         self.address = address
         self.connect()
 
     def connect(self) -> None:
-        """Begin a connection."""
         self.socket = socket.create_connection(self.address, timeout=TIMEOUT_S)
-        self.answers = self.socket.makefile()
+        self.replies = self.socket.makefile()
 
-    def ask(self, request: str) -> str:
-        """The answer to a request; what it raises says whether anything may have happened."""
+    def send(self, request: str) -> str:
+        """Send a request and return the reply. The type of an exception shows whether the request can have taken effect."""
         try:
             self.socket.sendall(f"{request}\n".encode())
-            answer = self.answers.readline().strip()
+            reply = self.replies.readline().strip()
         except TimeoutError:
             self.socket.close()
             self.connect()
             raise
-        if answer == "refused":
+        if reply == "refused":
             raise RefusedError(request)
-        return answer
+        return reply
 
 
 def put(recorder: Recorder, client: Client, process: int, word: str, number: int) -> None:
-    """Put a number, and record it. A refusal is recorded as `fail`; a time-out as `info`: nobody knows."""
+    """Write a number and record the operation. A rejection is recorded as `fail`, and a timeout as `info`."""
     with (
         suppress(RefusedError, TimeoutError),
         recorder.operation(process=process, action="put", key=word, argument=number),
     ):
-        client.ask(f"put {word} {number}")
+        client.send(f"put {word} {number}")
 
 
 def get(recorder: Recorder, client: Client, process: int, word: str) -> None:
-    """Get a word's number, and record it."""
+    """Read a number and record the operation."""
     with suppress(TimeoutError), recorder.operation(process=process, action="get", key=word) as operation:
-        answer = client.ask(f"get {word}")
-        operation.result = None if answer == "none" else int(answer)
+        reply = client.send(f"get {word}")
+        operation.result = None if reply == "none" else int(reply)
 
 
 def use(recorder: Recorder, client: Client, process: int) -> None:
-    """Put one word and get the other, in turns."""
+    """Alternately write one key and read the other."""
     for number in range(process, CLIENTS * ROUNDS, CLIENTS):
         word, other = ("cat", "dog") if number // CLIENTS % 2 else ("dog", "cat")
         put(recorder, client, process, word, number)
@@ -113,7 +112,7 @@ def use(recorder: Recorder, client: Client, process: int) -> None:
 
 
 def main() -> None:
-    """Start the server, record its clients, and judge what they saw."""
+    """Start the server, record the clients' operations, and check the history."""
     with Server(("127.0.0.1", 0), Connection) as server, TemporaryDirectory() as folder:
         server.entries, server.is_fixed = {}, "fixed" in sys.argv
         Thread(target=server.serve_forever, daemon=True).start()
@@ -124,7 +123,7 @@ def main() -> None:
             with ThreadPoolExecutor(CLIENTS) as pool:
                 for running in [pool.submit(use, recorder, client, process) for process, client in enumerate(clients)]:
                     running.result()
-            for process, client in enumerate(clients):  # all have put the cat last: now they should agree
+            for process, client in enumerate(clients):  # final reads, which should all agree
                 get(recorder, client, process, "cat")
         server.shutdown()
         history = read_history(path)

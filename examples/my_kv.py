@@ -1,8 +1,8 @@
-"""A store of your own in one file: its nodes, its client, and two claims, of which one is false.
+"""A replicated key-value store in one file: its nodes, its client, and two claims, one of which is false.
 
     upheld verify examples/my_kv.py
 
-The first node hands each value on to all others before it answers. Whoever is asked for a value tells what it has.
+The first node replicates each write to all other nodes before it replies. Any node serves reads from its local copy.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from upheld import (
 
 
 class Get(Request, frozen=True):
-    """Ask for a value."""
+    """Read a value."""
 
     key: str
 
@@ -44,20 +44,20 @@ class Put(Request, frozen=True):
 
 
 class Answer(Reply, frozen=True):
-    """What was asked for, or that it was done."""
+    """The value that was read, or the acknowledgment of a write."""
 
     value: int | None = None
 
 
 class Store(SequentialNode):
-    """A copy of all values; that of the first node is changed first."""
+    """A replica. The first node is the primary."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.values: dict[str, int] = {}
 
     async def handle(self, sender: str, message: Message) -> None:
-        """Answer, when all others have answered."""
+        """Serve a read locally. Acknowledge a write once all other replicas have acknowledged it."""
         first, *others = self.context.peers
         match message:
             case Get(key=key):
@@ -71,16 +71,16 @@ class Store(SequentialNode):
 
 
 class Client(SequentialClient):
-    """Puts at the first node, gets anywhere."""
+    """Sends writes to the primary and reads to any node."""
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """Ask once."""
+        """Send one request, without retries."""
         key, first = str(invocation.key), self.context.peers[0]
         if isinstance(invocation.argument, int):
-            answer = await self.call(first, Put(0, key, invocation.argument))
+            reply = await self.call(first, Put(0, key, invocation.argument))
         else:
-            answer = await self.call(invocation.node or first, Get(0, key))
-        return ("ok", answer.value) if isinstance(answer, Answer) else refusal(answer)
+            reply = await self.call(invocation.node or first, Get(0, key))
+        return ("ok", reply.value) if isinstance(reply, Answer) else refusal(reply)
 
 
 SYSTEM = System(
@@ -96,6 +96,6 @@ def _claim(name: str, statement: str, consistency: str) -> Claim:
 
 
 CLAIMS = (
-    _claim("regular", "A get answers the last put that has ended, or one that has not.", "register.regular"),
-    _claim("linearizable", "One order explains all gets and puts.", "linearizable"),
+    _claim("regular", "A get returns the last completed put or a concurrent one.", "register.regular"),
+    _claim("linearizable", "All gets and puts are linearizable.", "linearizable"),
 )

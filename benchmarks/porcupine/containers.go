@@ -1,6 +1,6 @@
 package main
 
-// The state of a container is a string of its elements, which are integers: four bytes each, so that they sort as these do.
+// A container's state is a string of its integer elements, four bytes each, in an encoding that preserves their order.
 
 import (
 	"encoding/binary"
@@ -14,15 +14,15 @@ func element(integer int) string {
 	return string(binary.BigEndian.AppendUint32(nil, uint32(integer+1<<31)))
 }
 
-// shows is whether an answer may be this element; null, for "".
-func shows(heard *told, held string) bool {
-	if heard == nil || heard.number == 0 {
-		return heard == nil || held == ""
+// matches reports whether a result matches this element. The empty string stands for null.
+func matches(result *datum, held string) bool {
+	if result == nil || result.number == 0 {
+		return result == nil || held == ""
 	}
-	return element(heard.integer) == held
+	return element(result.integer) == held
 }
 
-// find tells where an element belongs among sorted ones, and whether it is there.
+// find returns the position of an element in a sorted container, and whether it is present.
 func find(held string, integer int) (int, bool) {
 	wanted := element(integer)
 	at := 4 * sort.Search(len(held)/4, func(at int) bool { return held[4*at:4*at+4] >= wanted })
@@ -38,53 +38,54 @@ func behind(held string, integer int) string {
 	return held + element(integer)
 }
 
-// take takes or shows the element at a place.
-func take(held string, at int, asked *call, heard *told) (bool, string) {
+// take removes or peeks at the element at a position.
+func take(held string, at int, op *call, result *datum) (bool, string) {
 	if held == "" {
-		return shows(heard, ""), held
+		return matches(result, ""), held
 	}
-	if fits := shows(heard, held[at:at+4]); !fits || asked.action == "peek" {
+	if fits := matches(result, held[at:at+4]); !fits || op.action == "peek" {
 		return fits, held
 	}
 	return true, held[:at] + held[at+4:]
 }
 
-func row(room int, waits bool) step[string] {
-	return func(held string, asked *call, heard *told) (bool, string) {
-		switch asked.action {
+func deque(capacity int, waits bool) step[string] {
+	return func(held string, op *call, result *datum) (bool, string) {
+		switch op.action {
 		case "enqueue", "push_back":
-			return tried(room == 0 || len(held) < 4*room, held, held+element(asked.integer), heard)
+			return conditional(capacity == 0 || len(held) < 4*capacity, held, held+element(op.integer), result)
 		case "push", "push_front":
-			return true, element(asked.integer) + held
+			return true, element(op.integer) + held
 		case "pop_back":
-			return take(held, len(held)-4, asked, heard)
+			return take(held, len(held)-4, op, result)
 		}
-		if waits && held == "" && asked.action != "peek" {
-			return heard == nil, held
+		if waits && held == "" && op.action != "peek" {
+			return result == nil, held
 		}
-		return take(held, 0, asked, heard)
+		return take(held, 0, op, result)
 	}
 }
 
-func priorityQueue(held string, asked *call, heard *told) (bool, string) {
-	if asked.action == "enqueue" {
-		return true, with(held, asked.integer)
+func priorityQueue(held string, op *call, result *datum) (bool, string) {
+	if op.action == "enqueue" {
+		return true, with(held, op.integer)
 	}
-	return take(held, 0, asked, heard)
+	return take(held, 0, op, result)
 }
 
-// reaching is a container in which a take gets one of so many elements. It has several next states where nobody heard which.
-func reaching(reach int, add func(string, int) string) porcupine.Model {
+// relaxed models a container whose take returns any of the first `reach` elements. A pending take has several next
+// states.
+func relaxed(reach int, add func(string, int) string) porcupine.Model {
 	some := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{""} },
 		Step: func(state, input, output any) (next []any) {
-			held, asked := state.(string), input.(*call)
-			heard, _ := output.(*told)
-			if asked.action == "enqueue" {
-				return []any{add(held, asked.integer)}
+			held, op := state.(string), input.(*call)
+			result, _ := output.(*datum)
+			if op.action == "enqueue" {
+				return []any{add(held, op.integer)}
 			}
 			for at := 0; at < max(len(held), 1) && at/4 < reach; at += 4 {
-				if fits, after := take(held, at, asked, heard); fits {
+				if fits, after := take(held, at, op, result); fits {
 					next = append(next, after)
 				}
 			}
@@ -95,60 +96,60 @@ func reaching(reach int, add func(string, int) string) porcupine.Model {
 	return some.ToModel()
 }
 
-func set(held string, asked *call, heard *told) (bool, string) {
-	at, has := find(held, asked.integer)
+func set(held string, op *call, result *datum) (bool, string) {
+	at, has := find(held, op.integer)
 	switch {
-	case asked.action == "add" && !has:
-		return true, with(held, asked.integer)
-	case asked.action == "remove" && has:
+	case op.action == "add" && !has:
+		return true, with(held, op.integer)
+	case op.action == "remove" && has:
 		return true, held[:at] + held[at+4:]
-	case asked.action == "contains":
-		return heard.no != has, held
-	case asked.action == "read":
-		for _, part := range heard.parts {
+	case op.action == "contains":
+		return result.no != has, held
+	case op.action == "read":
+		for _, part := range result.parts {
 			if _, has := find(held, part.integer); !has {
 				return false, held
 			}
 		}
-		return len(held) == 4*len(heard.parts), held
+		return len(held) == 4*len(result.parts), held
 	}
 	return true, held
 }
 
-func log(held string, asked *call, heard *told) (bool, string) {
-	if asked.action == "read" {
-		at := min(4*asked.integer, len(held))
-		return shows(heard, held[at:min(at+4, len(held))]), held
+func log(held string, op *call, result *datum) (bool, string) {
+	if op.action == "read" {
+		at := min(4*op.integer, len(held))
+		return matches(result, held[at:min(at+4, len(held))]), held
 	}
-	if heard != nil && 4*heard.integer != len(held) {
+	if result != nil && 4*result.integer != len(held) {
 		return false, held
 	}
-	return true, held + element(asked.integer)
+	return true, held + element(op.integer)
 }
 
-func uniqueIds(held string, _ *call, heard *told) (bool, string) {
-	if heard == nil {
+func uniqueIds(held string, _ *call, result *datum) (bool, string) {
+	if result == nil {
 		return true, held
 	}
-	_, has := find(held, heard.integer)
-	return !has, with(held, heard.integer)
+	_, has := find(held, result.integer)
+	return !has, with(held, result.integer)
 }
 
-// cache holds keys with their values, the one that was used last at the end.
-func cache(room int) step[string] {
-	return func(held string, asked *call, heard *told) (bool, string) {
-		key, value, others := element(asked.key), "", held
+// cache models an LRU cache as key-value pairs, with the most recently used last.
+func cache(capacity int) step[string] {
+	return func(held string, op *call, result *datum) (bool, string) {
+		key, value, others := element(op.key), "", held
 		for at := 0; at < len(held); at += 8 {
 			if held[at:at+4] == key {
 				value, others = held[at+4:at+8], held[:at]+held[at+8:]
 			}
 		}
-		if asked.action == "put" {
-			value = element(asked.integer)
-		} else if fits := shows(heard, value); !fits || value == "" {
+		if op.action == "put" {
+			value = element(op.integer)
+		} else if fits := matches(result, value); !fits || value == "" {
 			return fits, held
 		}
-		if room > 0 && len(others) == 8*room {
+		if capacity > 0 && len(others) == 8*capacity {
 			others = others[8:]
 		}
 		return true, others + key + value

@@ -22,35 +22,35 @@ type line struct {
 	Value   any    `json:"value"`
 }
 
-// history is what Porcupine is given.
+// history is the input for Porcupine.
 type history struct {
 	model  porcupine.Model
 	events []porcupine.Event
 }
 
-// told is an argument or an answer: by its number, of which 0 is null, and as far as it is one: as an integer, a text, or parts.
-// The parts of a map stand in the order of their names.
-type told struct {
+// datum is an argument or a result. number is its interned id (0 for null); the other fields hold it by type. The parts
+// of a map are sorted by key.
+type datum struct {
 	number  int
 	integer int
 	text    string
 	no      bool
-	parts   []told
+	parts   []datum
 }
 
-// call is what was asked, and by whom.
+// call is an invocation.
 type call struct {
-	told
+	datum
 	action  string
 	key     int
 	process int
 }
 
-// reader gives numbers to values, and pairs events.
+// reader interns values and pairs invocations with completions.
 type reader struct {
 	numbers   map[any]int
 	open      map[any]int
-	lost      []int
+	pending   []int
 	reads     []bool
 	onlyReads map[string]bool
 	failed    map[int]bool
@@ -67,14 +67,14 @@ func read(path, name string) (*history, error) {
 	r.onlyReads = map[string]bool{"read": true, "peek": true, "count": true, "contains": true, "get": name != "lru-cache"}
 	lines := bufio.NewScanner(file)
 	lines.Buffer(nil, 1<<26)
-	initial, next := told{}, 0
+	initial, next := datum{}, 0
 	for lines.Scan() {
 		var each line
 		if err := json.Unmarshal(lines.Bytes(), &each); err != nil {
 			return nil, err
 		}
 		if each.Upheld != 0 {
-			initial = r.told(each.Initial)
+			initial = r.datum(each.Initial)
 			continue
 		}
 		next = r.add(each, next)
@@ -86,7 +86,7 @@ func read(path, name string) (*history, error) {
 	return &history{model(initial), r.finished()}, lines.Err()
 }
 
-// add notes an event; next is the number of the next operation.
+// add records an event and returns the id of the next operation.
 func (r *reader) add(each line, next int) int {
 	process := each.Process
 	if each.Type == "invoke" {
@@ -99,22 +99,22 @@ func (r *reader) add(each line, next int) int {
 	delete(r.open, process)
 	switch each.Type {
 	case "ok":
-		answer := r.told(each.Value)
+		answer := r.datum(each.Value)
 		r.events = append(r.events, porcupine.Event{Kind: porcupine.ReturnEvent, Id: id, Value: &answer})
 	case "fail":
 		r.failed[id] = true
 	default:
-		r.lost = append(r.lost, id)
+		r.pending = append(r.pending, id)
 	}
 	return next
 }
 
-// finished leaves out what failed and reads that nobody answered, and lets what else nobody heard of return at the end with any answer.
+// finished drops failed operations and pending reads. Other pending operations return at the end, with any result.
 func (r *reader) finished() []porcupine.Event {
 	for _, id := range r.open {
-		r.lost = append(r.lost, id)
+		r.pending = append(r.pending, id)
 	}
-	r.lost = slices.DeleteFunc(r.lost, func(id int) bool {
+	r.pending = slices.DeleteFunc(r.pending, func(id int) bool {
 		r.failed[id] = r.reads[id]
 		return r.reads[id]
 	})
@@ -124,26 +124,26 @@ func (r *reader) finished() []porcupine.Event {
 			kept = append(kept, event)
 		}
 	}
-	for _, id := range r.lost {
+	for _, id := range r.pending {
 		kept = append(kept, porcupine.Event{Kind: porcupine.ReturnEvent, Id: id, Value: nil})
 	}
 	return kept
 }
 
 func (r *reader) call(each line) *call {
-	return &call{r.told(each.Value), each.F, r.number(each.Key), r.number(each.Process)}
+	return &call{r.datum(each.Value), each.F, r.number(each.Key), r.number(each.Process)}
 }
 
-func (r *reader) told(value any) (found told) {
+func (r *reader) datum(value any) (found datum) {
 	switch value := value.(type) {
 	case []any:
 		for _, part := range value {
-			found.parts = append(found.parts, r.told(part))
+			found.parts = append(found.parts, r.datum(part))
 		}
 		return found
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
-			part := r.told(value[name])
+			part := r.datum(value[name])
 			if part.text == "" {
 				part.text = name
 			}

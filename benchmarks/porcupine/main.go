@@ -1,4 +1,4 @@
-// Checks a history of upheld with Porcupine, and prints what that took as one line of JSON.
+// Checks a history in upheld's format with Porcupine, and prints the verdict and CPU time as one line of JSON.
 //
 //	go run . MODEL HISTORY.jsonl
 package main
@@ -27,13 +27,8 @@ func main() {
 		fmt.Fprintln(os.Stderr, "porcupine:", err)
 		os.Exit(2)
 	}
-	before := processorSeconds()
 	verdict := porcupine.CheckEventsTimeout(history.model, history.events, 0)
-	json.NewEncoder(os.Stdout).Encode(map[string]any{
-		"verdict": verdicts[verdict],
-		"check_s": processorSeconds() - before,
-		"all_s":   processorSeconds() - began,
-	})
+	json.NewEncoder(os.Stdout).Encode(map[string]any{"verdict": verdicts[verdict], "cpu_s": processorSeconds() - began})
 }
 
 func processorSeconds() float64 {

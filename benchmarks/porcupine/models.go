@@ -7,13 +7,13 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// step is what an object does: whether it may have answered so, and the state after a call. An answer that nobody heard is nil.
-type step[S comparable] func(state S, asked *call, heard *told) (bool, S)
+// step reports whether a call can return this result, and returns the next state. A pending call's result is nil.
+type step[S comparable] func(state S, op *call, result *datum) (bool, S)
 
-// models are made from the `initial` of a header.
-var models = map[string]func(told) porcupine.Model{
-	"register":        plain(cell),
-	"cas-register":    plain(cell),
+// models builds each model from the header's `initial` value.
+var models = map[string]func(datum) porcupine.Model{
+	"register":        plain(register),
+	"cas-register":    plain(register),
 	"lossy-map":       plain(lossy),
 	"kv":              plain(key),
 	"multi-register":  plain(transaction),
@@ -24,36 +24,38 @@ var models = map[string]func(told) porcupine.Model{
 	"owned-mutex":     plain(owned(false)),
 	"reentrant-mutex": plain(owned(true)),
 	"fenced-mutex":    plain(owned(true)),
-	"queue":           plain(row(0, false)),
-	"stack":           plain(row(0, false)),
-	"deque":           plain(row(0, false)),
-	"relaxed-queue":   func(k told) porcupine.Model { return reaching(max(k.integer, 1), behind) },
-	"bounded-queue":   func(room told) porcupine.Model { return model(row(room.integer, false), byKey) },
-	"blocking-queue":  func(room told) porcupine.Model { return model(row(room.integer, true), byKey) },
+	"queue":           plain(deque(0, false)),
+	"stack":           plain(deque(0, false)),
+	"deque":           plain(deque(0, false)),
+	"relaxed-queue":   func(k datum) porcupine.Model { return relaxed(max(k.integer, 1), behind) },
+	"bounded-queue":   func(capacity datum) porcupine.Model { return model(deque(capacity.integer, false), byKey) },
+	"blocking-queue":  func(capacity datum) porcupine.Model { return model(deque(capacity.integer, true), byKey) },
 	"priority-queue":  plain(priorityQueue),
-	"bag":             func(told) porcupine.Model { return reaching(1<<30, with) },
+	"bag":             func(datum) porcupine.Model { return relaxed(1<<30, with) },
 	"set":             plain(set),
-	"multiset":        func(told) porcupine.Model { return model(multiset, func(asked *call) int { return asked.number }) },
+	"multiset":        func(datum) porcupine.Model { return model(multiset, func(op *call) int { return op.number }) },
 	"log":             plain(log),
 	"unique-ids":      plain(uniqueIds),
-	"lru-cache":       func(room told) porcupine.Model { return model(cache(room.integer), func(*call) int { return 0 }) },
+	"lru-cache": func(capacity datum) porcupine.Model {
+		return model(cache(capacity.integer), func(*call) int { return 0 })
+	},
 }
 
 var seed = maphash.MakeSeed()
 
-func plain[S comparable](does step[S]) func(told) porcupine.Model {
-	return func(told) porcupine.Model { return model(does, byKey) }
+func plain[S comparable](does step[S]) func(datum) porcupine.Model {
+	return func(datum) porcupine.Model { return model(does, byKey) }
 }
 
-func byKey(asked *call) int { return asked.key }
+func byKey(op *call) int { return op.key }
 
 func model[S comparable](does step[S], object func(*call) int) porcupine.Model {
 	return porcupine.Model{
-		PartitionEvent: func(events []porcupine.Event) [][]porcupine.Event { return parted(events, object) },
+		PartitionEvent: func(events []porcupine.Event) [][]porcupine.Event { return partition(events, object) },
 		Init:           func() any { return *new(S) },
 		Step: func(state, input, output any) (bool, any) {
-			heard, _ := output.(*told)
-			if fits, after := does(state.(S), input.(*call), heard); fits {
+			result, _ := output.(*datum)
+			if fits, after := does(state.(S), input.(*call), result); fits {
 				return true, after
 			}
 			return false, state
@@ -62,7 +64,7 @@ func model[S comparable](does step[S], object func(*call) int) porcupine.Model {
 	}
 }
 
-func parted(events []porcupine.Event, object func(*call) int) (found [][]porcupine.Event) {
+func partition(events []porcupine.Event, object func(*call) int) (found [][]porcupine.Event) {
 	parts, objects := map[int][]porcupine.Event{}, map[int]int{}
 	for _, event := range events {
 		if event.Kind == porcupine.CallEvent {
@@ -76,120 +78,120 @@ func parted(events []porcupine.Event, object func(*call) int) (found [][]porcupi
 	return found
 }
 
-// tried is an update that is refused unless it fits.
-func tried[S any](fits bool, before, after S, heard *told) (bool, S) {
+// conditional models a conditional update, which returns false unless the condition holds.
+func conditional[S any](fits bool, before, after S, result *datum) (bool, S) {
 	if fits {
-		return heard == nil || !heard.no, after
+		return result == nil || !result.no, after
 	}
-	return heard == nil || heard.no, before
+	return result == nil || result.no, before
 }
 
-func cell(state int, asked *call, heard *told) (bool, int) {
-	switch asked.action {
+func register(state int, op *call, result *datum) (bool, int) {
+	switch op.action {
 	case "read", "get":
-		return heard.number == state, state
+		return result.number == state, state
 	case "cas":
-		return tried(state == asked.parts[0].number, state, asked.parts[1].number, heard)
+		return conditional(state == op.parts[0].number, state, op.parts[1].number, result)
 	}
-	return true, asked.number
+	return true, op.number
 }
 
-func lossy(state int, asked *call, heard *told) (bool, int) {
-	if asked.action == "get" && heard.number == 0 {
+func lossy(state int, op *call, result *datum) (bool, int) {
+	if op.action == "get" && result.number == 0 {
 		return true, 0
 	}
-	return cell(state, asked, heard)
+	return register(state, op, result)
 }
 
-// key is a cell that holds strings, which may grow; the empty one is absence.
-func key(state string, asked *call, heard *told) (bool, string) {
-	switch asked.action {
+// key models a string register with append. The empty string means absent.
+func key(state string, op *call, result *datum) (bool, string) {
+	switch op.action {
 	case "get":
-		return heard.text == state, state
+		return result.text == state, state
 	case "cas":
-		return tried(state == asked.parts[0].text, state, asked.parts[1].text, heard)
+		return conditional(state == op.parts[0].text, state, op.parts[1].text, result)
 	case "append":
-		return true, state + asked.text
+		return true, state + op.text
 	}
-	return true, asked.text
+	return true, op.text
 }
 
 // transaction reads and writes the registers x, y and z.
-func transaction(state [3]int, asked *call, heard *told) (bool, [3]int) {
-	for at, step := range asked.parts {
+func transaction(state [3]int, op *call, result *datum) (bool, [3]int) {
+	for at, step := range op.parts {
 		register := step.parts[1].text[0] - 'x'
 		if step.parts[0].text == "w" {
 			state[register] = step.parts[2].number
-		} else if heard != nil && heard.parts[at].parts[2].number != state[register] {
+		} else if result != nil && result.parts[at].parts[2].number != state[register] {
 			return false, state
 		}
 	}
 	return true, state
 }
 
-func counter(state int, asked *call, heard *told) (bool, int) {
-	if asked.action == "add" {
-		return true, state + asked.integer
+func counter(state int, op *call, result *datum) (bool, int) {
+	if op.action == "add" {
+		return true, state + op.integer
 	}
-	return heard.integer == state, state
+	return result.integer == state, state
 }
 
-func multiset(state int, asked *call, heard *told) (bool, int) {
-	switch asked.action {
+func multiset(state int, op *call, result *datum) (bool, int) {
+	switch op.action {
 	case "add":
 		return true, state + 1
 	case "remove":
-		return tried(state > 0, state, state-1, heard)
+		return conditional(state > 0, state, state-1, result)
 	}
-	return heard.integer == state, state
+	return result.integer == state, state
 }
 
-// bank keeps what each of six accounts has more than at first.
-func bank(first told) porcupine.Model {
-	account := func(name told) int {
-		return slices.IndexFunc(first.parts, func(each told) bool { return each.text == name.text })
+// bank tracks the change in balance of six accounts.
+func bank(first datum) porcupine.Model {
+	account := func(name datum) int {
+		return slices.IndexFunc(first.parts, func(each datum) bool { return each.text == name.text })
 	}
-	return model(func(state [6]int, asked *call, heard *told) (bool, [6]int) {
-		if asked.action == "read" {
-			for at, balance := range heard.parts {
+	return model(func(state [6]int, op *call, result *datum) (bool, [6]int) {
+		if op.action == "read" {
+			for at, balance := range result.parts {
 				if balance.integer != first.parts[at].integer+state[at] {
 					return false, state
 				}
 			}
 			return true, state
 		}
-		amount, from, after := asked.parts[0].integer, account(asked.parts[1]), state
+		amount, from, after := op.parts[0].integer, account(op.parts[1]), state
 		after[from] -= amount
-		after[account(asked.parts[2])] += amount
-		return tried(first.parts[from].integer+state[from] >= amount, state, after, heard)
+		after[account(op.parts[2])] += amount
+		return conditional(first.parts[from].integer+state[from] >= amount, state, after, result)
 	}, byKey)
 }
 
-func semaphore(permits told) porcupine.Model {
-	return model(func(taken int, asked *call, heard *told) (bool, int) {
-		if asked.action == "acquire" {
-			return tried(taken < max(permits.integer, 1), taken, taken+1, heard)
+func semaphore(permits datum) porcupine.Model {
+	return model(func(taken int, op *call, result *datum) (bool, int) {
+		if op.action == "acquire" {
+			return conditional(taken < max(permits.integer, 1), taken, taken+1, result)
 		}
-		return tried(taken > 0, taken, taken-1, heard)
+		return conditional(taken > 0, taken, taken-1, result)
 	}, byKey)
 }
 
 type lock struct{ holder, times, fence int }
 
-// owned looks at fences where an acquire answers with one.
+// owned models a lock with an owner, and checks fencing tokens if acquire returns them.
 func owned(isReentrant bool) step[lock] {
-	return func(state lock, asked *call, heard *told) (bool, lock) {
-		holds := state.holder == asked.process
-		if asked.action == "release" {
-			return tried(holds, state, lock{state.holder * min(state.times-1, 1), state.times - 1, state.fence}, heard)
+	return func(state lock, op *call, result *datum) (bool, lock) {
+		holds := state.holder == op.process
+		if op.action == "release" {
+			return conditional(holds, state, lock{state.holder * min(state.times-1, 1), state.times - 1, state.fence}, result)
 		}
-		after := lock{asked.process, state.times + 1, state.fence}
-		if heard != nil && heard.integer > 0 {
-			after.fence = heard.integer
+		after := lock{op.process, state.times + 1, state.fence}
+		if result != nil && result.integer > 0 {
+			after.fence = result.integer
 			if after.fence < state.fence || holds != (after.fence == state.fence) {
 				return false, state
 			}
 		}
-		return tried(state.times == 0 || holds && isReentrant, state, after, heard)
+		return conditional(state.times == 0 || holds && isReentrant, state, after, result)
 	}
 }

@@ -1,181 +1,191 @@
-"""Upheld and Porcupine check the same histories in turn: who says what, in how much processor time and memory.
+"""Compare `upheld check` with Porcupine as whole commands, on the same history files.
 
-    python benchmarks/porcupine/race.py FOLDER [--models register queue] [--operations 1000 10000] [--clients 4 16 64]
-                                        [--pending 0 0.05 0.2] [--sample 6] [--timeout 60] [--enough 15] [--data RECORDED]
+    python benchmarks/porcupine/race.py [FOLDER] [--models register queue] [--operations 1000 100000] [--clients 4 64]
+                                        [--pending 0 0.05] [--sample 4] [--timeout 10] [--recordings]
 
-Histories are made to order and kept in the folder, right ones and wrong ones. It needs Go, which fetches the Porcupine that `go.mod`
-names. Both read the file and give the verdict alone; neither explains it. `all` is the processor time for both, without the start
-of the process, and `check` that for the verdict. A line ends with how many times as long Porcupine took for all; `>` where it gave
-up. It ends with 1 where a verdict is not the one that the history was made for.
+Each checker runs as a new process. Its wall-clock time includes start-up, reading and checking, and for upheld also the
+explanation of a refutation. The ratio is Porcupine's time divided by upheld's, so upheld is faster if it is above 1.
+`>` marks a lower bound (Porcupine did not finish), and `<` an upper bound (upheld did not decide).
+
+Needs Go, which fetches the Porcupine version in `go.mod`. Exits with 1 if a verdict is wrong or the checkers disagree.
 """
 
 from __future__ import annotations
 
 import argparse
-import gc
 import json
-import os
 import resource
-import signal
 import subprocess
+import sys
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
 from itertools import product
-from math import ceil, inf
 from pathlib import Path
 from random import Random
 from statistics import median
+from tempfile import TemporaryDirectory
+from threading import Timer
+from time import perf_counter, process_time
 from typing import NamedTuple
 
-from upheld import check_linearizability, read_history, write_history
-from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.verdict import word
+from upheld import Linearizable, check_linearizability, read_history, write_history
 from upheld.specs.generation import Order, generate
 from upheld.specs.generation.planting import SCENES
 
 HERE = Path(__file__).parent
 SIZES = {"bounded-queue": 4, "blocking-queue": 4, "relaxed-queue": 3, "semaphore": 3, "lru-cache": 4}
 KEYS = {"lru-cache": 8}
-DECIDED = {"upheld", "refuted"}
-MEMORY = 8 << 30
-NOISE = 0.02
-"""Two runs of one process differ by about so many processor seconds."""
+VERDICTS = {0: "upheld", 1: "refuted"}
+"""The decided verdicts, by upheld's exit status."""
+MEMORY_MAX = 8 << 30
 
 
-class Entry(NamedTuple):
-    """A history, its model, its verdict, and whether somebody recorded it."""
+class Case(NamedTuple):
+    """A history file, its model, its group in the summary, and its expected verdict (None for a recording)."""
 
     path: Path
     model: str
+    group: str
+    expected: str | None
+
+
+class Measurement(NamedTuple):
+    """One command's verdict and wall-clock seconds."""
+
     verdict: str
-    is_recorded: bool = False
+    seconds: float
+
+    @property
+    def is_decided(self) -> bool:
+        return self.verdict in VERDICTS.values()
 
 
-class Run(NamedTuple):
-    """What a checker said, the processor seconds for the verdict and for all, and its memory in MB."""
+class Result(NamedTuple):
+    """Both checkers' measurements on one history."""
 
-    verdict: str
-    check: float
-    whole: float
-    memory: float
+    case: Case
+    upheld: Measurement
+    porcupine: Measurement
+
+    @property
+    def ratio(self) -> float:
+        return self.porcupine.seconds / self.upheld.seconds
+
+    @property
+    def is_wrong(self) -> bool:
+        verdicts = {each.verdict for each in (self.upheld, self.porcupine) if each.is_decided}
+        return len((verdicts | {self.case.expected}) - {None}) > 1
 
 
-def main() -> None:
-    """Do what the command line says."""
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("folder", type=Path, help="where histories are kept")
-    parser.add_argument("--models", nargs="+", default=[*SCENES], choices=[*SCENES])
-    parser.add_argument("--operations", nargs="+", type=int, default=[1_000, 10_000, 100_000, 1_000_000])
-    parser.add_argument("--clients", nargs="+", type=int, default=[4, 16, 64])
-    parser.add_argument("--pending", nargs="+", type=float, default=[0.0, 0.05, 0.2])
-    parser.add_argument("--sample", type=int, help="so many of each model, drawn by lot; all of them take a day")
-    parser.add_argument("--timeout", type=int, default=60, help="processor seconds after which either gives up")
-    parser.add_argument("--enough", type=float, default=inf, help="Porcupine is stopped at this ratio, too")
-    parser.add_argument("--data", type=Path, help="recorded ones, too: */linearizable/* and */not-linearizable/*")
+    parser.add_argument("folder", type=Path, nargs="?", help="directory for the histories; default: a temporary one")
+    parser.add_argument("--models", nargs="*", default=["register", "kv", "queue"], choices=[*SCENES])
+    parser.add_argument("--operations", nargs="+", type=int, default=[1_000, 100_000])
+    parser.add_argument("--clients", nargs="+", type=int, default=[4, 64])
+    parser.add_argument("--pending", nargs="+", type=float, default=[0.0, 0.05], help="share of timed-out operations")
+    parser.add_argument("--sample", type=int, help="use only this many random histories of each model")
+    parser.add_argument("--timeout", type=float, default=10, help="seconds after which a command is stopped")
+    parser.add_argument("--recordings", action="store_true", help="also use the histories in Porcupine's test suite")
     options = parser.parse_args()
-    options.folder.mkdir(parents=True, exist_ok=True)
-    program = options.folder.resolve() / "porcupine"
-    subprocess.run(["go", "build", "-o", program, "."], cwd=HERE, check=True)
-    judged(generated(options.folder, "kv", 300, 4, 0, "refuted"))  # all that it needs is loaded
-    gc.freeze()
-    columns = f"{'check s':>9}{'all s':>9}{'MB':>6}"
-    print(f"{'':40}{'upheld':>11}{columns}{'porcupine':>11}{columns}{'ratio':>9}", flush=True)
-    results = []
-    for entry in entries(options):
-        ours = run(lambda entry=entry: print(judged(entry), flush=True), options.timeout)
-        patience = ceil(min(options.timeout, options.enough * ours.whole if ours.verdict in DECIDED else inf))
-        theirs = run(partial(os.execl, program, program, entry.model, entry.path), patience)
-        told = "".join(
-            f"{each.verdict:>11}{each.check:9.4f}{each.whole:9.4f}{each.memory:6.0f}" for each in (ours, theirs)
-        )
-        ratio = f"{'' if theirs.verdict in DECIDED else '>'}{theirs.whole / ours.whole:.1f}"
-        print(f"{entry.path.stem:40}{told}{ratio:>9}", flush=True)
-        results.append((entry, ours, theirs))
-    raise SystemExit(summed_up(results))
+    with TemporaryDirectory() as temporary:
+        folder = (options.folder or Path(temporary)).resolve()
+        folder.mkdir(parents=True, exist_ok=True)
+        porcupine = folder / "porcupine"
+        subprocess.run(["go", "build", "-o", porcupine, "."], cwd=HERE, check=True)
+        recorded = list(recorded_cases(folder)) if options.recordings else []
+        columns = f"{'s':>8}"
+        print(f"{'':36}{'upheld':>10}{columns}{'Porcupine':>11}{columns}{'ratio':>9}", flush=True)
+        results = [race(case, porcupine, options.timeout) for case in (*generated_cases(folder, options), *recorded)]
+        print_summary(results)
+        if recorded:
+            wins = sum(porcupine_wins_without_start_up(case, porcupine) for case in recorded)
+            print(f"Without start-up and explanations, Porcupine is faster on {wins} of {len(recorded)} recordings.")
+    wrong = [result.case.path.stem for result in results if result.is_wrong]
+    print(f"Wrong verdicts or disagreements: {len(wrong)}", *wrong)
+    return int(bool(wrong))
 
 
-def entries(options: argparse.Namespace) -> Iterator[Entry]:
-    """The histories that were asked for."""
-    grid = [*product(options.operations, options.clients, options.pending, sorted(DECIDED))]
+def generated_cases(folder: Path, options: argparse.Namespace) -> Iterator[Case]:
+    """Yield a linearizable and a non-linearizable history for each point of the grid, or a sample of them."""
+    grid = [*product(options.operations, options.clients, options.pending, VERDICTS.values())]
     for model in options.models:
-        for asked in grid if options.sample is None else sorted(Random(model).sample(grid, options.sample)):
-            yield generated(options.folder, model, *asked)
-    for path in sorted(options.data.glob("*/*linearizable/*")) if options.data else ():
-        history, target = read_history(path), options.folder / f"{path.stem}.jsonl"
-        write_history(history, target)
-        verdict = "refuted" if "not" in path.parent.name else "upheld"
-        yield Entry(target, check_linearizability(history).model, verdict, is_recorded=True)
+        for point in grid if options.sample is None else sorted(Random(model).sample(grid, options.sample)):
+            yield generate_case(folder, model, *point)
 
 
-def generated(folder: Path, model: str, operations: int, clients: int, pending: float, verdict: str) -> Entry:
-    """A history made to order."""
-    scenes = (each for each in ("stale-read", "out-of-order", *SCENES[model]) if each in SCENES[model])
-    if model == "relaxed-queue":  # it may well be out of order
-        scenes = iter(SCENES[model])
-    anomaly = next(scenes) if verdict == "refuted" else ""
-    path = folder / f"{model}-{operations}-{clients}-{pending:g}{'-wrong' if anomaly else ''}.jsonl"
+def generate_case(folder: Path, model: str, operations: int, clients: int, pending: float, verdict: str) -> Case:
+    preferred = () if model == "relaxed-queue" else ("stale-read", "out-of-order")  # a relaxed queue may reorder
+    anomalies = (each for each in (*preferred, *SCENES[model]) if each in SCENES[model])
+    anomaly = next(anomalies) if verdict == "refuted" else ""
+    path = folder / f"{model}-{operations}-{clients}-{pending:g}{'-invalid' if anomaly else ''}.jsonl"
     if not path.exists():
-        asked = {"operations": operations, "processes": clients, "pending": pending, "size": SIZES.get(model)}
+        shape = {"operations": operations, "processes": clients, "pending": pending, "size": SIZES.get(model)}
         with (folder / "part").open("wb") as file:
-            file.writelines(generate(Order(model=model, anomaly=anomaly, keys=KEYS.get(model), **asked)))
+            file.writelines(generate(Order(model=model, anomaly=anomaly, keys=KEYS.get(model), **shape)))
         (folder / "part").rename(path)
-    return Entry(path, model, verdict)
+    return Case(path, model, f"{model}, {operations:,} operations, {clients} clients", verdict)
 
 
-def seconds() -> float:
-    """The processor time so far; under a limit, `time.process_time` counts in ticks."""
-    return sum(resource.getrusage(resource.RUSAGE_SELF)[:2])
+def recorded_cases(folder: Path) -> Iterator[Case]:
+    """Yield the non-empty histories in Porcupine's test suite, converted to the JSON Lines that `main.go` reads."""
+    locate = ["go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine"]
+    module = Path(subprocess.run(locate, cwd=HERE, check=True, capture_output=True, text=True).stdout.strip())
+    for path in sorted([*module.glob("test_data/jepsen/*.log"), *module.glob("test_data/kv/*.txt")]):
+        if path.stat().st_size:
+            history, target = read_history(path), folder / f"{path.stem}.jsonl"
+            write_history(history, target)
+            yield Case(target, check_linearizability(history).model, "Porcupine's recordings", None)
 
 
-def judged(entry: Entry) -> str:
-    """What `main.go` prints, by upheld."""
-    began = seconds()
-    history = read_history(entry.path)
-    read = seconds()
-    verdict = word(Linearizable(entry.model, explains=False).check(history))
-    return json.dumps({"verdict": verdict, "check_s": seconds() - read, "all_s": seconds() - began})
+def race(case: Case, porcupine: Path, timeout: float) -> Result:
+    """Run both commands on one history and print a line of the table."""
+    command = [sys.executable, "-m", "upheld", "check", case.path, "--model", case.model]
+    ours = measure(command, timeout, lambda status, _: VERDICTS.get(status, "undecided"))
+    theirs = measure(
+        [porcupine, case.model, case.path],
+        timeout,
+        lambda status, out: "failed" if status else json.loads(out)["verdict"],
+    )
+    result = Result(case, ours, theirs)
+    bound = ("" if ours.is_decided else "<") + ("" if theirs.is_decided else ">")
+    cells = " ".join(f"{each.verdict:>10}{each.seconds:8.3f}" for each in (ours, theirs))
+    print(f"{case.path.stem:36}{cells}{f'{bound}{result.ratio:.2f}':>9}", flush=True)
+    return result
 
 
-def run(check: Callable[[], object], timeout: int) -> Run:
-    """One checker on one history, in a process of its own."""
-    reading, writing = os.pipe()
-    if not (child := os.fork()):
-        try:
-            os.dup2(writing, 1)
-            os.dup2(os.open(os.devnull, os.O_WRONLY), 2)
-            resource.setrlimit(resource.RLIMIT_DATA, (MEMORY, MEMORY))
-            resource.setrlimit(resource.RLIMIT_CPU, (timeout, timeout))
-            check()
-        finally:
-            os._exit(0)
-    os.close(writing)
-    with os.fdopen(reading) as output:
-        told = output.read()
-    _, status, used = os.wait4(child, 0)
-    took, end = used.ru_utime + used.ru_stime, "gave up" if status == signal.SIGKILL else "no answer"
-    said = json.loads(told) if told else {"verdict": end, "check_s": took, "all_s": took}
-    return Run(said["verdict"], said["check_s"], said["all_s"], used.ru_maxrss / 1024)
+def measure(command: Sequence[str | Path], timeout: float, read_verdict: Callable[[int, bytes], str]) -> Measurement:
+    """Run a command. `read_verdict` maps its exit status and output to a verdict."""
+    start = perf_counter()
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+        resource.prlimit(process.pid, resource.RLIMIT_DATA, (MEMORY_MAX, MEMORY_MAX))
+        timer = Timer(timeout, process.kill)
+        timer.start()
+        output, _ = process.communicate()
+        timer.cancel()
+    seconds = perf_counter() - start
+    verdict = "timeout" if seconds >= timeout else read_verdict(process.returncode, output)
+    return Measurement(verdict, seconds)
 
 
-def summed_up(results: Sequence[tuple[Entry, Run, Run]]) -> bool:
-    """Print what it comes to; answers whether some verdict is wrong."""
+def porcupine_wins_without_start_up(case: Case, porcupine: Path) -> bool:
+    """Compare the CPU time of reading and checking alone: a call in this process against Porcupine's own figure."""
+    output = subprocess.run([porcupine, case.model, case.path], capture_output=True, check=True).stdout
+    start = process_time()
+    Linearizable(case.model, explains=False).check(read_history(case.path))
+    return json.loads(output)["cpu_s"] < process_time() - start
 
-    def named(what: str, is_so: Callable[[Entry, Run, Run], object]) -> bool:
-        names = [each[0].path.stem for each in results if is_so(*each)]
-        print(f"{what}: {len(names)}", *names)
-        return bool(names)
 
-    whole = median(theirs.whole / ours.whole for _, ours, theirs in results)
-    check = median(theirs.check / max(ours.check, 1e-4) for _, ours, theirs in results)
-    print(f"{len(results)} histories; median ratio {whole:.1f}, of the verdicts alone {check:.1f}")
-    for kind, is_recorded in (("generated", False), ("recorded", True)):
-        if some := [theirs.whole / ours.whole for entry, ours, theirs in results if entry.is_recorded == is_recorded]:
-            print(f"{len(some)} {kind}: median ratio {median(some):.1f}")
-    print(f"left open by Porcupine: {sum(theirs.verdict not in DECIDED for _, _, theirs in results)}")
-    named("left open by upheld", lambda _, ours, __: ours.verdict not in DECIDED)
-    named("slower", lambda _, ours, theirs: theirs.verdict in DECIDED and ours.whole > theirs.whole + NOISE)
-    return named("wrong", lambda entry, *runs: {each.verdict for each in runs} & DECIDED - {entry.verdict})
+def print_summary(results: Sequence[Result]) -> None:
+    """Print, for each group, the median times and ratio, and how many histories each checker decided."""
+    print(f"\n{'':44}{'files':>6}{'upheld s':>10}{'decided':>8}{'Porcupine s':>13}{'decided':>8}{'ratio':>8}")
+    for name in dict.fromkeys(result.case.group for result in results):
+        group = [result for result in results if result.case.group == name]
+        cells = "   ".join(
+            f"{median(each.seconds for each in side):10.3f}{sum(each.is_decided for each in side):8}"
+            for side in ([result.upheld for result in group], [result.porcupine for result in group])
+        )
+        print(f"{name:44}{len(group):6}{cells}{median(result.ratio for result in group):8.2f}")
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -1,4 +1,4 @@
-"""A machine that gives out numbered tickets, as a plug-in of upheld: it exports SYSTEM and CLAIMS, and is installed."""
+"""An upheld plugin with a ticket dispenser. A plugin is an installed module that exports SYSTEM and CLAIMS."""
 
 from __future__ import annotations
 
@@ -31,59 +31,59 @@ from upheld.impl.node import Rng
 
 
 class Draw(Request, frozen=True):
-    """Ask for a ticket."""
+    """Request a ticket."""
 
 
 class Ticket(Reply, frozen=True):
-    """A number that nobody else has."""
+    """A unique number."""
 
     number: int
 
 
 class Machine(SequentialNode):
-    """Knows the last number that it gave out, also after a crash."""
+    """Issues increasing numbers, and stores the last one on disk to survive a crash."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.last: int = context.stored.get("last", 0)
 
     async def handle(self, sender: str, message: Message) -> None:
-        """Give out the next number."""
+        """Issue the next number."""
         if isinstance(message, Draw):
             self.last += 1
-            self.keep()
+            self.persist()
             self.out.send(sender, Ticket(message.msg_id, self.last))
 
-    def keep(self) -> None:
-        """Make the number durable before anybody sees it."""
+    def persist(self) -> None:
+        """Write the number to disk before the reply is sent."""
         self.out.store("last", self.last)
         self.out.sync()
 
 
 class KeepsNothing(Machine):
-    """Counts in its memory alone."""
+    """Stores the counter only in memory."""
 
-    def keep(self) -> None:
-        """Hope for the best."""
+    def persist(self) -> None:
+        """Skip the disk write."""
 
 
 class Person(SequentialClient):
-    """Wants a ticket."""
+    """A client that requests tickets."""
 
-    async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:  # noqa: ARG002  # there is one thing to do
-        """Ask the only machine, once."""
-        answer = await self.call(self.context.peers[0], Draw(0))
-        return ("ok", answer.number) if isinstance(answer, Ticket) else refusal(answer)
+    async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:  # noqa: ARG002  # there is only one action
+        """Send one request to the only node, without retries."""
+        reply = await self.call(self.context.peers[0], Draw(0))
+        return ("ok", reply.number) if isinstance(reply, Ticket) else refusal(reply)
 
 
 @dataclass(frozen=True)
 class Queue:
-    """People draw tickets, before and after the machine was hurt."""
+    """Clients request tickets while faults are injected, and once more after they are healed."""
 
     minimum: Mapping[str, int] = field(default_factory=dict)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Return all operations of a run."""
         return [
             PlannedOperation(client=client, at_ns=at_ns, action="generate")
             for client in range(stage.clients)

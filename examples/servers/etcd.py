@@ -1,4 +1,4 @@
-"""etcd loses nothing when its leader is cut off."""
+"""Check that etcd stays linearizable when its leader is partitioned, paused and killed."""
 
 import json
 from base64 import b64decode, b64encode
@@ -16,7 +16,7 @@ SECOND = 1_000_000_000
 
 
 def post(server: Server, path: str, **fields: object) -> Any:
-    """One request to the JSON gateway, which takes keys and values in base64."""
+    """Send one request to the JSON gateway, which takes keys and values in base64."""
     body = {name: b64encode(str(value).encode()).decode() for name, value in fields.items()}
     with closing(HTTPConnection(server.host, server.port, timeout=2)) as connection:
         connection.request("POST", f"/v3/{path}", json.dumps(body))
@@ -36,7 +36,7 @@ def ask(call: Call, server: Server) -> int | None:
 
 
 def leads(server: Server) -> bool:
-    """Whether it takes itself for the leader."""
+    """Return whether this server believes that it is the leader."""
     status = post(server, "maintenance/status")
     return status.get("leader") == status["header"]["member_id"]
 

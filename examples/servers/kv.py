@@ -1,9 +1,9 @@
-"""A small server with a flaw, and its client.
+"""A small key-value server with a durability bug, and its client.
 
     python3 kv.py PORT PEERS
 
-The node in the folder n1 has the data, and the others pass requests on to it. It answers a write from memory alone.
-With `--sync` at the end it puts each write on its disk first.
+The node in the directory n1 holds the data, and the others forward requests to it. It acknowledges writes that are only
+in memory. With `--sync` as the last argument, it writes them to disk first.
 """
 
 import json
@@ -20,19 +20,19 @@ data: dict[str, Any] = {}
 
 
 def send(host: str, port: int, request: list[Any]) -> Any:
-    """One request and its answer, each a line of JSON."""
-    with socket.create_connection((host, port), timeout=5) as connection, connection.makefile() as answers:
+    """Send one request and return the reply. Each is one line of JSON."""
+    with socket.create_connection((host, port), timeout=5) as connection, connection.makefile() as replies:
         connection.sendall(json.dumps(request).encode() + b"\n")
-        return json.loads(answers.readline())
+        return json.loads(replies.readline())
 
 
 def ask(call: Any, server: Any) -> Any:
-    """The client, as upheld calls it."""
+    """Perform one operation. upheld calls this function as the client."""
     return send(server.host, server.port, [call.action, call.key, call.argument])
 
 
 def perform(action: str, key: str, argument: Any) -> Any:
-    """An action of the model kv."""
+    """Execute an action of the `kv` model."""
     with LOCK:
         old = data.get(key)
         if action == "get":
@@ -51,11 +51,11 @@ class Handler(socketserver.StreamRequestHandler):
     """Serves one connection."""
 
     def handle(self) -> None:
-        """Answer each request, or let n1 answer it."""
+        """Execute each request on n1, or forward it there."""
         for request in map(json.loads, self.rfile):
             host, _, port = sys.argv[2].partition(",")[0].partition(":")
-            answer = perform(*request) if Path.cwd().name == "n1" else send(host, int(port), request)
-            self.wfile.write(json.dumps(answer).encode() + b"\n")
+            reply = perform(*request) if Path.cwd().name == "n1" else send(host, int(port), request)
+            self.wfile.write(json.dumps(reply).encode() + b"\n")
 
 
 if __name__ == "__main__":

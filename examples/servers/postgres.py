@@ -1,4 +1,4 @@
-"""A standby of PostgreSQL reads stale."""
+"""Find stale reads on a PostgreSQL standby."""
 
 from pathlib import Path
 
@@ -14,17 +14,17 @@ PUT = "INSERT INTO kv VALUES (%s, %s) ON CONFLICT (key) DO UPDATE SET value = ex
 
 
 def command(server: Server) -> list[str]:
-    """n1 is the primary, and n2 a copy that follows it."""
+    """Return the start command. n1 is the primary and n2 is a streaming standby."""
     return ["sh", "-c", f"test -d data || {PRIMARY if server.name == 'n1' else STANDBY}; {SERVE}"]
 
 
 def connect(server: Server) -> psycopg.Connection:
-    """Each statement is a transaction."""
+    """Connect in autocommit mode, so that each statement is a transaction."""
     return psycopg.connect(host=server.host, port=server.port, user="postgres", autocommit=True, connect_timeout=2)
 
 
 def ready(server: Server) -> bool:
-    """Whether it has the table."""
+    """Return whether the table exists on this server."""
     with connect(server) as connection:
         if server.name == "n1":
             connection.execute("CREATE TABLE IF NOT EXISTS kv (key text PRIMARY KEY, value int)")
@@ -32,7 +32,7 @@ def ready(server: Server) -> bool:
 
 
 def ask(call: Call, server: Server) -> int | None:
-    """Put or get; the standby refuses to put."""
+    """Put or get. The standby rejects puts."""
     with connect(server) as connection:
         if call.action == "put":
             connection.execute(PUT, (call.key, call.argument))

@@ -1,4 +1,4 @@
-"""Redis with Sentinel loses acknowledged writes."""
+"""Show that Redis with Sentinel loses acknowledged writes during a partition."""
 
 import redis
 from redis.backoff import NoBackoff
@@ -18,33 +18,33 @@ sentinel failover-timeout main 2000
 
 
 def command(server: Server) -> list[str]:
-    """Each node is a Redis and a Sentinel; n1 begins as the primary."""
+    """Return the start command. Each node runs Redis and a Sentinel, and n1 starts as the primary."""
     (server.folder / "sentinel.conf").write_text(server.fill(SENTINEL))
     follows = "" if server.name == "n1" else "--replicaof {host} {n1.proxy}"
     return ["sh", "-c", f"{REDIS} {follows} & sleep 2; redis-server sentinel.conf --sentinel"]
 
 
 def connect(server: Server, port: str = "{port}") -> redis.Redis:
-    """A client that sends nothing twice."""
+    """Connect with retries disabled, so that no request is sent twice."""
     once = Retry(NoBackoff(), 0)
     return redis.Redis(server.host, int(server.fill(port)), socket_timeout=1, retry=once, decode_responses=True)
 
 
 def ready(server: Server) -> bool:
-    """Whether its Sentinel knows all the others."""
+    """Return whether this node's Sentinel has discovered all other nodes."""
     with connect(server, "{port:sentinel}") as sentinel:
         known = sentinel.info("sentinel")["master0"]
         return (known["slaves"], known["sentinels"]) == (2, 3)
 
 
 def ask(call: Call, server: Server) -> object:
-    """Put or get; a replica refuses to put."""
+    """Put or get. A replica rejects puts."""
     with connect(server) as client:
         return client.set(call.key, call.argument) if call.action == "put" else client.get(call.key)
 
 
 def put(_: object, number: int) -> Call:
-    """Nobody reads before the end, when all has long been healed: what is missing then is lost, not late."""
+    """Generate only writes. The final reads come long after healing, so a missing write is lost rather than delayed."""
     return Call("put", f"k{number}", "written")
 
 
