@@ -1,10 +1,10 @@
-# The site that `tox -e docs` builds. docs/reference.py adds the pages of the reference, printed from the registries.
+# The site that `tox -e docs` builds. docs/reference.py generates the reference pages from the code.
 site_name: upheld
-site_description: Does a distributed system do what it claims?
-use_directory_urls: false # pages open from a disk, too
+site_description: A testing toolkit for distributed systems
+use_directory_urls: false # so that pages also open from disk
 theme:
   name: material
-  font: false # fonts would come from elsewhere
+  font: false # web fonts would need a network
   features: [content.code.copy, navigation.indexes, navigation.sections, navigation.top, search.highlight]
   palette:
     - media: "(prefers-color-scheme: light)"
@@ -15,7 +15,20 @@ theme:
       scheme: slate
       primary: indigo
       toggle: {icon: material/weather-sunny, name: light}
-plugins: [search]
+plugins:
+  - search
+  - mkdocstrings:
+      handlers:
+        python:
+          options:
+            docstring_options: {warnings: false} # one entry may describe several attributes
+            filters: ["!^_"]
+            heading_level: 3
+            members_order: source
+            merge_init_into_class: true
+            show_root_full_path: false
+            show_root_heading: true
+            show_source: false
 hooks: [docs/reference.py]
 exclude_docs: "*.py"
 markdown_extensions:
@@ -28,10 +41,10 @@ validation:
   links: {anchors: warn, unrecognized_links: warn}
 nav:
   - Start: index.md
-  - Learn:
+  - Tutorials:
       - first-failure.md
       - tutorial.md
-  - How to:
+  - How-to guides:
       - files.md
       - jepsen.md
       - models.md
@@ -39,7 +52,7 @@ nav:
       - client.md
       - node.md
       - pytest.md
-      - story.md
+      - counterexamples.md
       - programs.md
       - stress.md
       - servers.md
@@ -49,13 +62,19 @@ nav:
       - generate.md
       - faults.md
       - campaigns.md
-  - Understand:
+      - extending.md
+  - Background:
       - verdicts.md
       - consistency.md
       - determinism.md
       - guide.md
-      - zoo.md
-  - Look up:
+      - mutation-testing.md
+      - algorithms.md
+      - performance.md
+      - comparison.md
+  - Reference:
+      - glossary.md
+      - reference/api.md
       - reference/commands.md
       - reference/systems.md
       - reference/claims.md

@@ -54,7 +54,7 @@ def script(app: click.Command) -> str:
 def install(app: click.Command) -> str:
     """Save the script, source it from the shell's start-up file, and return a message for the user."""
     if (shell := _shell()) in _POWERSHELL:
-        profile = subprocess.run(  # noqa: S603
+        profile = subprocess.run(  # noqa: S603  # noqa: S603
             [shell, "-NoProfile", "-Command", "$PROFILE"], capture_output=True, text=True, check=True
         )
         script_path, startup_file = Path(click.get_app_dir("upheld"), "completion.ps1"), Path(profile.stdout.strip())

@@ -1,4 +1,4 @@
-"""Prints the lattice of consistency models for Graphviz, which draws `lattice.svg` from it.
+"""Print the lattice of consistency models as Graphviz source, from which `lattice.svg` is drawn.
 
 python docs/lattice.py | dot -Tsvg > docs/lattice.svg
 """
@@ -20,11 +20,11 @@ FILLS: Final = {
     "linearizable": "#f9dccf",
     "isolation": "#ececec",
 }
-"""The colour of each family."""
+"""The color of each family."""
 
 
 def drawing() -> str:
-    """The lattice in Graphviz's language: what is stronger stands higher, and a line leads to what it implies."""
+    """Yield the Graphviz source. Stronger models are higher, and edges lead to the models that they imply."""
     boxes = [
         f'"{name}" [label="{_in_two_lines(name)}", fillcolor="{FILLS[name.partition(".")[0]]}"]' for name in MODELS
     ]
@@ -34,7 +34,7 @@ def drawing() -> str:
 
 
 def _in_two_lines(name: str) -> str:
-    """The family, and which of it."""
+    """Return a label with the model's family and name."""
     return name.replace(".", r".\n", 1)
 
 

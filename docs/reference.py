@@ -1,10 +1,12 @@
-"""The pages of the reference, printed from the registries when the site is built; and a look that nothing comes from elsewhere."""
+"""MkDocs hooks: generate the reference pages from the code, and check that the site needs no network."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from importlib import import_module
 from pathlib import Path
+from types import FunctionType
 from typing import Any, Final
 
 from mkdocs.config.defaults import MkDocsConfig
@@ -12,7 +14,7 @@ from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, Files
 
 from upheld.cli import app
-from upheld.cli.listing import LISTS
+from upheld.cli.listing import LABELS, LISTS
 from upheld.specs.consistency.lattice import refuting
 from upheld.specs.consistency.models import MODELS
 from upheld.specs.consistency.vocabulary import ANOMALIES
@@ -21,48 +23,62 @@ Row = Mapping[str, Any]
 
 TABLES: Final[Mapping[str, tuple[str, Sequence[str]]]] = {
     "systems": (
-        "What `upheld run` and `upheld verify` can run, and what it declares to survive.",
+        "The systems that `upheld run` and `upheld verify` simulate, and the faults that each is designed to tolerate.",
         ("systems", "workloads"),
     ),
-    "claims": ("What `upheld verify` puts to the test.", ("claims",)),
-    "mutants": ("Systems that are broken on purpose: `upheld run SYSTEM --mutant NAME`.", ("mutants",)),
-    "models": ("What a history can be about: `upheld check --model NAME`.", ("models",)),
-    "consistency": ("What a history can be held against: `upheld check --consistency ID,...`.", ("consistency",)),
-    "faults": ("What can be done to a system: `upheld run SYSTEM --faults NAME,...`.", ("faults", "profiles")),
-    "formats": ("What histories are read from, and written to: `upheld convert`.", ("formats",)),
+    "claims": ("The claims that `upheld verify` tests.", ("claims",)),
+    "mutants": ("Implementations with a planted bug, for `upheld run SYSTEM --mutant NAME`.", ("mutants",)),
+    "models": ("The built-in models, for `upheld check --model NAME`.", ("models",)),
+    "consistency": ("The consistency models, for `upheld check --consistency ID,...`.", ("consistency",)),
+    "faults": ("The faults that can be injected, for `upheld run SYSTEM --faults NAME,...`.", ("faults", "profiles")),
+    "formats": ("The history formats that upheld reads and writes.", ("formats",)),
 }
-"""By page: its first sentence, and the lists of `upheld list` that it shows."""
+"""For each page, its introduction and the lists of `upheld list` that it shows."""
+
+API_MODULES: Final = (
+    "upheld",
+    "upheld.specs.model",
+    "upheld.impl.node",
+    "upheld.harness.plan",
+    "upheld.harness.system",
+    "upheld.harness.workloads",
+    "upheld.histories.recorder",
+    "upheld.checkers.consistency",
+    "upheld.checkers.invariants",
+    "upheld.checkers.exploration",
+    "upheld.specs.protocols",
+    "upheld.testing.contracts",
+    "upheld.testing.fixtures",
+    "upheld.testing.strategies",
+)
+"""The modules of the Python API reference."""
 
 WIDE: Final = "---\nhide: [toc]\n---\n\n"
-"""What gives a table the room of the table of contents."""
+"""Front matter that hides the table of contents, to leave room for a wide table."""
 
-ELSEWHERE: Final = re.compile(
+EXTERNAL_RESOURCE: Final = re.compile(
     r"""<(?:script|img|iframe|source)\b[^>]*\ssrc=["']?(?:https?:)?//|<link\b(?=[^>]*\brel=["']?(?:stylesheet|preconnect|icon))"""
     r"""[^>]*\shref=["']?(?:https?:)?//|url\(["']?(?:https?:)?//|@import\s+["'](?:https?:)?//"""
 )
-"""What would make a browser fetch something from another host as soon as it shows a page."""
+"""Matches markup that makes a browser load a resource from another host."""
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
-    """Add the pages of the reference."""
+    """Add the generated pages."""
     for name, content in pages():
         files.append(File.generated(config, f"reference/{name}.md", content=content))
     return files
 
 
 def on_post_build(config: MkDocsConfig) -> None:
-    """Refuse a site that needs a network.
-
-    Raises:
-        PluginError: a page, a style or a script wants something from another host.
-    """
+    """Raise `PluginError` if a page or stylesheet loads a resource from another host."""
     for path in sorted(Path(config.site_dir).rglob("*")):
-        if path.suffix in {".html", ".css"} and (found := ELSEWHERE.search(path.read_text())):
-            raise PluginError(f"{path} fetches from elsewhere: {found[0]}")
+        if path.suffix in {".html", ".css"} and (found := EXTERNAL_RESOURCE.search(path.read_text())):
+            raise PluginError(f"{path} loads an external resource: {found[0]}")
 
 
 def pages() -> Iterator[tuple[str, str]]:
-    """The name and the text of each page."""
+    """Yield the name and the Markdown of each generated page."""
     for name, (sentence, lists) in TABLES.items():
         parts = [f"# {name.capitalize()}", sentence]
         for each in lists:
@@ -72,21 +88,43 @@ def pages() -> Iterator[tuple[str, str]]:
     yield (
         "anomalies",
         WIDE
-        + "\n\n".join(["# Anomalies", "What refutes consistency models: `upheld explain NAME`.", table(anomalies())]),
+        + "\n\n".join(
+            [
+                "# Anomalies",
+                "The anomalies that violate consistency models. For details, run `upheld explain NAME`.",
+                table(anomalies()),
+            ]
+        ),
     )
     yield "commands", "\n\n".join(["# Commands", *commands()])
+    yield "api", "\n\n".join(["# Python API", *api()])
+
+
+def api() -> Iterator[str]:
+    """Yield a mkdocstrings directive for each public name, skipping aliases and names that appeared earlier."""
+    shown: list[object] = []
+    for name in API_MODULES:
+        module = import_module(name)
+        yield f"## {name}"
+        for member in module.__all__:
+            value = getattr(module, member)
+            is_definition = isinstance(value, type | FunctionType)
+            if is_definition and (value.__name__ != member or value in shown):
+                continue
+            shown += [value] if is_definition else []
+            yield f"::: {name}.{member}"
 
 
 def anomalies() -> Iterator[Row]:
-    """Each kind of anomaly, with the weakest models that it refutes."""
+    """Yield each anomaly with the weakest models that it violates."""
     for name, anomaly in ANOMALIES.items():
         refuted = [model for model in MODELS.values() if name in refuting(model.id)]
         weakest = [model.id for model in refuted if not {other.id for other in refuted} & set(model.implies)]
-        yield {"anomaly": name, "means": anomaly.words, "weakest models that it refutes": weakest}
+        yield {"anomaly": name, "means": anomaly.words, "weakest models violated": weakest}
 
 
 def commands() -> Iterator[str]:
-    """The help of each command, and of those within it."""
+    """Yield the help of each command and subcommand."""
     for name, command in app.commands.items():
         yield f"## upheld {name}\n\n{help_of(name, command)}"
         for inner, each in getattr(command, "commands", {}).items():
@@ -94,7 +132,6 @@ def commands() -> Iterator[str]:
 
 
 def help_of(name: str, command: Any) -> str:
-    """What `--help` prints."""
     context = command.make_context(
         f"upheld {name}", [], resilient_parsing=True, terminal_width=84, max_content_width=84
     )
@@ -102,15 +139,19 @@ def help_of(name: str, command: Any) -> str:
 
 
 def table(rows: Iterable[Row]) -> str:
-    """Rows as a table in Markdown."""
+    """Format rows as a Markdown table."""
     rows = list(rows)
-    lines = [list(rows[0]), ["---"] * len(rows[0]), *(map(cell, row.values()) for row in rows)]
+    lines = [
+        [LABELS.get(name, name) for name in rows[0]],
+        ["---"] * len(rows[0]),
+        *(map(cell, row.values()) for row in rows),
+    ]
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
 def cell(value: Any) -> str:
-    """A value as text that Markdown leaves alone."""
+    """Format a value as text, with Markdown characters escaped."""
     if isinstance(value, bool):
         return "yes" if value else "no"
-    told = ", ".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
-    return re.sub(r"([\\`*_{}\[\]<>|])", r"\\\1", told)
+    text = ", ".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
+    return re.sub(r"([\\`*_{}\[\]<>|])", r"\\\1", text)
