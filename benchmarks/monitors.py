@@ -1,11 +1,11 @@
-"""How fast histories are decided without a search, and how that grows with their length.
+"""Measures the speed of the linearizability monitors, and how it scales with the length of the history.
 
     python benchmarks/monitors.py [OBJECT ...] [--operations 100000 1000000] [--clients 8 64] [--pending 0]
 
-Makes the histories of each row in a process of its own, and decides them in turn, so that a busy machine slows all alike. The table
-has the processor time from events in memory to a verdict with its witness: the median of nine, since a short run is more likely than
-a long one to be the best by luck. Beside it stands how many times as much the longer histories need, and by how much the peak of memory
-rises for the longest.
+Each row runs in its own process and alternates between the lengths, so that machine load affects them equally. The
+table shows the CPU time from events in memory to a verdict with its witness. It is the median of nine runs, because the
+minimum would favor short runs. The table also shows the ratio to the shortest history, and the increase in peak memory
+for the longest.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ OBJECTS: Final = (*GENERATED, *SUBJECTS)
 
 
 def made(name: str, operations: int, clients: int, pending: int) -> tuple[Model[Any], History]:
-    """A right history, and what it is held against."""
+    """Return a model and a linearizable history of it."""
     if name in SUBJECTS:
         subject = SUBJECTS[name](operations)
         return subject.model, honest(subject, operations, clients, pending)
@@ -52,34 +52,34 @@ def made(name: str, operations: int, clients: int, pending: int) -> tuple[Model[
 
 
 def measured(name: str, lengths: Sequence[int], clients: int, pending: int) -> tuple[list[float], float]:
-    """The processor time in seconds that it takes to decide such a history of each length, and the memory in MB."""
+    """Return the CPU seconds needed to check a history of each length, and the increase in peak memory in MB."""
     cases = [made(name, operations, clients, pending) for operations in lengths]
     gc.collect()
-    Path("/proc/self/clear_refs").write_text("5")  # the peak is counted from here
+    Path("/proc/self/clear_refs").write_text("5")  # reset the peak
     before = peak()
     rounds = [[seconds(name, *case) for case in cases] for _ in range(REPEATS)]
     return [*map(median, zip(*rounds, strict=True))], peak() - before
 
 
 def seconds(name: str, model: Model[Any], history: History) -> float:
-    """The processor time of one verdict."""
+    """Return the CPU time of one check."""
     fresh = History(history.columns, header=history.header)
     began = time.process_time()
     verdict = Linearizable(model).check(fresh)
     taken = time.process_time() - began
     if not isinstance(verdict, Upheld) or "search" in verdict.method:
-        raise SystemExit(f"{name} was not decided without a search: {verdict.method}")
+        raise SystemExit(f"{name} was not decided by a monitor: {verdict.method}")
     return taken
 
 
 def peak() -> float:
-    """The most memory that this process has had, in MB."""
+    """Return the peak resident memory of this process in MB."""
     lines = Path("/proc/self/status").read_text().splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) / 1024
 
 
 def cells(name: str, clients: int, options: argparse.Namespace) -> Iterator[str]:
-    """The row of an object and a number of clients."""
+    """Yield the table cells for one object and number of clients."""
     yield from (name, str(clients))
     with ProcessPoolExecutor(1) as alone:
         (shortest, *others), megabytes = alone.submit(
@@ -91,12 +91,13 @@ def cells(name: str, clients: int, options: argparse.Namespace) -> Iterator[str]
 
 
 def main() -> None:
-    """Decide histories of each length, and print the table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("objects", nargs="*", metavar="OBJECT", help=f"of {', '.join(OBJECTS)}; all by default")
-    parser.add_argument("--operations", type=int, nargs="+", default=[100_000, 1_000_000], help="shortest first")
+    parser.add_argument("objects", nargs="*", metavar="OBJECT", help=f"any of {', '.join(OBJECTS)} (default: all)")
+    parser.add_argument(
+        "--operations", type=int, nargs="+", default=[100_000, 1_000_000], help="history lengths, shortest first"
+    )
     parser.add_argument("--clients", type=int, nargs="+", default=[8, 64])
-    parser.add_argument("--pending", type=int, default=0, help="so many operations never complete")
+    parser.add_argument("--pending", type=int, default=0, help="number of operations that never complete")
     options = parser.parse_intermixed_args()
     widths = (15, 8, *(17 for _ in options.operations), 8)
     heads = ("object", "clients", *(f"{count:,} operations" for count in options.operations), "memory")

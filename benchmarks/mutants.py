@@ -1,19 +1,19 @@
-"""Whether the laws notice when an algorithm that decides without a search is a little wrong.
+"""Mutation testing of the Rust linearizability monitors.
 
     python benchmarks/mutants.py [FILE ...] [--histories 100000] [--jobs N] [--verbose]
 
-Breaks `native/src/monitors/` in one place at a time: a comparison is flipped, a tightening (`min`, `max`) is dropped, a sentinel is
-forgotten, or a named mistake is made. The laws of `native/difftest` tell the fate of each mutant:
+Changes `native/src/monitors/` in one place at a time: flips a comparison, drops a `min` or `max`, ignores a sentinel,
+or makes a named mistake. The differential tests in `native/difftest` then give each mutant one of these outcomes:
 
     wrong       brute force or a replay contradicts it
-    crashes     it panics, or runs out of memory
-    hangs       it does not come to an end
-    undecided   no verdict was wrong, but it leaves open what the original decides
-    evidence    no verdict was wrong, but one is not that of the original: mostly another order or core
-    equivalent  nothing differs, and `equivalent_mutants.toml` says why nothing can
-    survives    nothing differs, and nobody knows why
+    crashes     it panics or runs out of memory
+    hangs       it does not terminate
+    undecided   no verdict is wrong, but it leaves a history undecided that the original decides
+    evidence    no verdict is wrong, but one differs from the original's, usually in its order or core
+    equivalent  nothing differs, and `equivalent_mutants.toml` explains why
+    survives    nothing differs, and no reason is listed
 
-Exit status: 1 where a mutant survives, or where one that is listed as equivalent is noticed or does not exist.
+Exits with 1 if a mutant survives, or if a mutant listed as equivalent is killed or does not exist.
 """
 
 from __future__ import annotations
@@ -41,14 +41,14 @@ FATES: Final = ("wrong", "crashes", "hangs", "undecided", "evidence", "equivalen
 
 
 class Fate(NamedTuple):
-    """One of `FATES`, and how it came about."""
+    """The outcome of testing a mutant: one of `OUTCOMES`, with details."""
 
     word: str
     how: str = ""
 
 
 class Laws:
-    """The program of `native/difftest`, built in a folder with all mutants of these files in it."""
+    """The `native/difftest` program, built in `folder` with all mutants of `files` compiled in."""
 
     def __init__(self, folder: Path, files: Sequence[str]) -> None:
         self.folder, self.program, self.mutants = folder, folder / "target/release/upheld-difftest", list[Mutant]()
@@ -60,14 +60,14 @@ class Laws:
         command = ["cargo", "build", "--quiet", "--release", "--features=mutants", f"--target-dir={folder}/target"]
         environment = {**os.environ, "RUSTFLAGS": "-Awarnings -Cpanic=abort", "CARGO_PROFILE_RELEASE_OPT_LEVEL": "2"}
         if subprocess.run(command, cwd=folder / "difftest", env=environment, check=False).returncode:
-            raise SystemExit("The mutants cannot be built.")
+            raise SystemExit("The mutated source does not compile; see the errors above.")
 
     def survey(self, histories: int) -> None:
-        """Note for each mutant the histories in which it computes something else."""
+        """Record for each mutant the histories on which its expression has a different value."""
         subprocess.run([self.program, "survey", self.folder, str(len(self.mutants)), str(histories)], check=True)
 
     def fate(self, number: int) -> Fate:
-        """What these histories do to a mutant."""
+        """Run a mutant on the histories that the survey recorded for it."""
         command = [self.program, "try", self.folder, str(number)]
         done = subprocess.run(command, env={"RUST_BACKTRACE": "0"}, capture_output=True, text=True, check=False)
         if done.returncode == -signal.SIGVTALRM:
@@ -76,34 +76,35 @@ class Laws:
             return Fate("crashes", " ".join(done.stderr.split("note:")[0].split()))
         word, _, how = done.stdout.strip().partition(" ")
         if word not in FATES:
-            raise SystemExit(f"The laws themselves fail (status {done.returncode}): {done.stdout}{done.stderr}")
+            raise SystemExit(
+                f"The differential tester itself failed (status {done.returncode}): {done.stdout}{done.stderr}"
+            )
         return Fate(word, how)
 
 
 def equivalent() -> set[tuple[str, str]]:
-    """The files and names of the mutants that are listed."""
+    """Return the file and name of each mutant that is listed as equivalent."""
     files = tomllib.loads(EQUIVALENT.read_text())
     return {(file, name) for file, reasons in files.items() for name, reason in reasons.items() if reason}
 
 
 def complaints(fates: Mapping[Mutant, Fate], listed: Collection[tuple[str, str]]) -> Iterator[str]:
-    """Where the fates are not those that the list promises."""
+    """Yield a message for each surviving mutant and each wrong entry in the list of equivalent mutants."""
     for mutant, fate in fates.items():
         if fate.word == "survives":
             yield told(mutant, fate)
         elif fate.word != "equivalent" and (mutant.file, mutant.name) in listed:
-            yield f"{told(mutant, fate)}, and is listed as equivalent"
+            yield f"{told(mutant, fate)}, but is listed as equivalent"
     for file, name in sorted(set(listed) - {(mutant.file, mutant.name) for mutant in fates}):
-        yield f"{file} {name}: is listed as equivalent, and does not exist"
+        yield f"{file} {name}: is listed as equivalent, but does not exist"
 
 
 def told(mutant: Mutant, fate: Fate) -> str:
-    """A line."""
     return f"{mutant.file}:{mutant.line} {mutant.name}: {fate.word} {fate.how}".strip()
 
 
 def table(fates: Mapping[Mutant, Fate]) -> Iterator[str]:
-    """How many have each fate, by file and kind."""
+    """Yield the lines of a table that counts the outcomes by file and kind of mutation."""
     rows = defaultdict[tuple[str, str], Counter[str]](Counter)
     for mutant, fate in fates.items():
         for row in ((mutant.file, mutant.kind), ("all", mutant.kind), ("all", "all")):
@@ -115,12 +116,11 @@ def table(fates: Mapping[Mutant, Fate]) -> Iterator[str]:
 
 
 def main() -> int:
-    """Build, run, and print what became of the mutants."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("files", nargs="*", metavar="FILE", help="such as queue.rs; all by default")
-    parser.add_argument("--histories", type=int, default=100_000, help="small ones of each object")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="so many mutants are tried at once")
-    parser.add_argument("--verbose", action="store_true", help="a line for each mutant")
+    parser.add_argument("files", nargs="*", metavar="FILE", help="files to mutate, such as queue.rs (default: all)")
+    parser.add_argument("--histories", type=int, default=100_000, help="number of small histories per object")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="number of mutants to test in parallel")
+    parser.add_argument("--verbose", action="store_true", help="print a line for each mutant")
     options = parser.parse_args()
     files = sorted(path.relative_to(DIRECT).as_posix() for path in DIRECT.rglob("*.rs"))
     if unknown := set(options.files) - set(files):

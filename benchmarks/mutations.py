@@ -1,6 +1,6 @@
-"""The places at which `native/src/monitors/` can be made a little wrong, and its source with a switch at each of them.
+"""Finds the mutation sites in `native/src/monitors/`, and rewrites the source with a runtime switch at each.
 
-Expressions are found by the blanks that rustfmt sets around operators. One that is cut wrongly does not compile.
+Expressions are delimited by the spaces that rustfmt puts around operators. A wrongly delimited one fails to compile.
 """
 
 from __future__ import annotations
@@ -22,23 +22,23 @@ FLIPPED: Final = {
 SENTINELS: Final = ("NEVER", "UNTOLD", "NULL", "START")
 NAMED: Final = {
     "containers/both_orders.rs": (
-        "windows that touch are apart",
+        "touching windows count as disjoint",
         "orders[side][by_last[side][ended[side]] as usize].last",
         "original.saturating_sub(1)",
     ),
     "containers/contents.rs": (
-        "what was seen of an element does not tighten when it came",
+        "observations do not narrow the insertion window",
         "Window { first: this.added.first, last: this.added.last.min(seen) }",
         "this.added",
     ),
     "queue.rs": (
-        "to be in front for ever is the same as never to be seen",
+        "staying at the front forever counts as never being observed",
         "Window { first: 2 * shown + 1, last: 2 * shown + 1 }",
         "if gone == contents.moments.never() { Window { first: 2 * gone, last: 2 * gone } } else { original }",
     ),
-    "containers/vain.rs": ("nobody checks that it was empty", "free.next(window.first)", "window.first"),
+    "containers/vain.rs": ("empty results are not checked", "free.next(window.first)", "window.first"),
 }
-"""Well-known mistakes, by file: what is wrong, an expression, and what takes its place."""
+"""Known mistakes by file, as (description, original expression, replacement)."""
 
 NO_CODE: Final = re.compile(r'//.*|"[^"\n]*"|^ *(pub )?const .*|^#\[cfg\(test\)\][\s\S]*', re.MULTILINE)
 COMPARISON: Final = re.compile(r"\s(<=|>=|==|!=|<|>) ")
@@ -50,7 +50,7 @@ BEHIND: Final = re.compile(r"\s+(&&|\|\||=>)|[,;]|\s*\{")
 
 
 class Mutant(NamedTuple):
-    """What is changed, and where. Its name tells the function and the expression, so it stays when lines move."""
+    """One mutation. Its name consists of the function and the expression, so it is stable when lines move."""
 
     file: str
     line: int
@@ -59,12 +59,12 @@ class Mutant(NamedTuple):
 
 
 class Source:
-    """A file; its mutants are appended to `mutants`, and known to their switches by their places there."""
+    """A Rust source file. Its mutants are appended to `mutants`, and each switch uses its mutant's index there."""
 
     def __init__(self, file: str, text: str, mutants: list[Mutant]) -> None:
         self.file, self.mutants, self.names = file, mutants, Counter[str]()
         self.code = NO_CODE.sub(lambda found: re.sub(".", " ", found[0]), text)
-        self.characters = list(text)  # each of which may become more, or nothing
+        self.characters = list(text)  # each entry may be replaced by any string
         changes = {ONE: self.forget_one, PENDING: self.forget_pending, BOUND: self.drop, COMPARISON: self.flip}
         for pattern, change in changes.items():
             for found in pattern.finditer(self.code):
@@ -74,11 +74,11 @@ class Source:
 
     @property
     def switched(self) -> str:
-        """The text with its switches."""
+        """The source with all switches inserted."""
         return "".join(self.characters) + "use crate::mutants::switches::{self, Bounded};\n"
 
     def number(self, kind: str, start: int, end: int, change: str) -> int:
-        """The number of a new mutant of this expression."""
+        """Register a mutant of the expression at `start:end`, and return its index."""
         function = re.findall(r"\bfn (\w+)", self.code[:start])[-1]
         name = f"{function}: `{' '.join(self.code[start:end].split())}` {change}"
         self.names[name] += 1
@@ -87,32 +87,30 @@ class Source:
         return len(self.mutants) - 1
 
     def replace(self, start: int, end: int, text: str) -> None:
-        """Put something else there."""
         self.characters[start:end] = [text, *[""] * (end - start - 1)]
 
     def enclose(self, start: int, end: int, opening: str, closing: str) -> None:
-        """Put something around an expression."""
         self.characters[start] = opening + self.characters[start]
         self.characters[end - 1] += closing
 
     def forget_one(self, found: re.Match[str]) -> None:
-        """A one that is added or subtracted: mostly the room for a sentinel, or the step beyond a bound."""
+        """Drop a `+ 1` or `- 1`, which usually makes room for a sentinel or steps past a bound."""
         number = self.number("sentinel", self.before(found.start()), found.end(), "without the 1")
         self.replace(*found.span(1), f"(if switches::on({number}) {{ 0 }} else {{ 1 }})")
 
     def forget_pending(self, found: re.Match[str]) -> None:
-        """That an operation may never end."""
+        """Make a call of `is_pending` return false."""
         number = self.number("sentinel", found.start(1), self.behind(found.end(), None) + 1, "is false")
         self.replace(*found.span(), f".switched_is_pending({number}, ")
 
     def drop(self, found: re.Match[str]) -> None:
-        """Either side of a `min` or a `max`."""
+        """Replace a `min` or `max` with each of its operands."""
         span = self.before(found.start()), self.behind(found.end(), None) + 1
         number, _ = (self.number("tightening", *span, f"is its {side} side") for side in ("left", "right"))
         self.replace(*found.span(), f".switched_{found[1]}({number}, ")
 
     def flip(self, found: re.Match[str]) -> None:
-        """A comparison: at its bound, into its opposite, and as if nothing were a sentinel."""
+        """Mutate a comparison: change its strictness, negate it, and ignore a sentinel."""
         start, end, sign = self.before(found.start()), self.behind(found.end(), BEHIND), found[1]
         changes = [("comparison", f"with {other}", f"*left {other} *right") for other in FLIPPED[sign]]
         if sign in {"==", "!="} and self.code[found.end() : end].startswith(SENTINELS):
@@ -126,16 +124,16 @@ class Source:
         self.enclose(start, end, "(match (&(", f")) {{ (left, right) => ({value}) }})")
 
     def mistake(self, name: str, expression: str, changed: str) -> None:
-        """One of `NAMED`."""
+        """Apply an entry of `NAMED`."""
         if self.code.count(expression) != 1:
-            raise SystemExit(f"{self.file} does not have `{expression}` once; mend NAMED in benchmarks/mutations.py")
+            raise SystemExit(f"{self.file} must contain `{expression}` once; fix NAMED in benchmarks/mutations.py")
         start, number = self.code.index(expression), len(self.mutants)
         self.mutants.append(Mutant(self.file, self.code.count("\n", 0, start) + 1, "named", name))
         closing = f"; switches::either({number}, original, {changed}) }}"
         self.enclose(start, start + len(expression), "{ let original = ", closing)
 
     def before(self, at: int) -> int:
-        """Where the operand begins that ends here."""
+        """Return the start of the operand that ends at `at`."""
         code, depth = self.code, 0
         while depth or not (code[at - 1] in "([{}" or BEFORE.search(code[at - 8 : at])):
             depth += (code[at - 1] in ")]}") - (code[at - 1] in "([{")
@@ -143,7 +141,7 @@ class Source:
         return len(code) - len(code[at:].lstrip())
 
     def behind(self, at: int, ends: re.Pattern[str] | None) -> int:
-        """Where the operand ends that begins here."""
+        """Return the end of the operand that starts at `at`."""
         code, depth = self.code, 0
         while depth or not (code[at] in ")]}" or (ends and ends.match(code, at))):
             depth += (code[at] in "([{") - (code[at] in ")]}")

@@ -1,7 +1,7 @@
-"""The door to the Rust core; each function behind it has a slow twin in Python, which is its definition.
+"""Loads the Rust core. Each of its functions has a slower Python fallback, which is the reference implementation.
 
-The environment variable UPHELD_ENGINE says who serves: `native` (an error where the core is not there), `pure`, or `auto`
-(by default: native where the core is there).
+The environment variable UPHELD_ENGINE selects the backend: `native` (an error if the core is missing), `pure`, or
+`auto` (the default: native if the core is installed).
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from typing import Final, Literal
 def _load() -> ModuleType | None:
     wanted = os.environ.get("UPHELD_ENGINE", "auto")
     if wanted not in {"auto", "native", "pure"}:
-        raise ValueError(f"UPHELD_ENGINE is auto, native or pure, not {wanted!r}")
+        raise ValueError(f"UPHELD_ENGINE must be auto, native or pure, got {wanted!r}")
     if wanted == "pure":
         return None
     try:
-        from . import _core  # noqa: PLC0415  # it may be absent
+        from . import _core  # noqa: PLC0415  # the core is optional
     except ImportError:
         if wanted == "native":
             raise
@@ -27,7 +27,7 @@ def _load() -> ModuleType | None:
 
 
 core: Final = _load()
-"""The compiled module, or None."""
+"""The compiled module, or None if the Python fallback is in use."""
 
 ENGINE: Final[Literal["native", "pure"]] = "native" if core is not None else "pure"
-"""Who serves."""
+"""The active backend."""

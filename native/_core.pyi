@@ -1,4 +1,4 @@
-# What the Rust core offers; native/src/bindings says what each argument means.
+# Type stubs for the Rust core. The arguments are documented in native/src/bindings.
 
 from collections.abc import Callable, Sequence
 from typing import Self, TypeAlias

@@ -1,29 +1,29 @@
-//! Rows in chains, and clocks.
+//! Vector clocks over a chain decomposition.
 //!
-//! Rows are numbered from 0. They lie in chains, one after the other, as the operations of a session do; the past of a row
-//! is then, in each chain, a prefix, and a clock says how long the prefix is.
+//! Rows are numbered from 0 and partitioned into totally ordered chains, such as the operations of one session. The
+//! causal past of a row is then a prefix of each chain, and its clock holds the lengths of those prefixes.
 
-/// Where each row stands, among so many chains.
+/// The position of each row, and the number of chains.
 pub struct Chains {
     pub spots: Vec<Spot>,
     pub count: usize,
 }
 
-/// The chain of a row, and its place there, from 0.
+/// A row's chain, and its zero-based index in that chain.
 #[derive(Clone, Copy, Default)]
 pub struct Spot {
     pub chain: u32,
     pub place: i32,
 }
 
-/// A clock for each of several things, one after the other.
+/// A sequence of vector clocks in one flat array.
 pub struct Clocks {
     width: usize,
     counts: Vec<i32>,
 }
 
 impl Clocks {
-    /// None yet, with room for so many.
+    /// Creates an empty sequence with space for `capacity` clocks.
     pub fn new(width: usize, room: usize) -> Self {
         Self { width, counts: Vec::with_capacity(room * width) }
     }
@@ -40,7 +40,7 @@ impl Clocks {
         &mut self.counts[at * self.width..(at + 1) * self.width]
     }
 
-    /// The one before, and this one.
+    /// Returns the clocks at `at - 1` and `at`.
     pub fn last_and(&mut self, at: usize) -> (&[i32], &mut [i32]) {
         let (last, this) = self.counts[(at - 1) * self.width..(at + 1) * self.width].split_at_mut(self.width);
         (last, this)
@@ -56,7 +56,7 @@ impl Clocks {
     }
 }
 
-/// Raises a clock to another one; whether that changed it.
+/// Sets `clock` to the elementwise maximum of both clocks, and returns whether it changed.
 pub fn raise(clock: &mut [i32], other: &[i32]) -> bool {
     let mut is_raised = false;
     for (mine, &theirs) in clock.iter_mut().zip(other) {

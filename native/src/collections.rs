@@ -1,12 +1,11 @@
-//! What reads of collections showed, element by element.
+//! Matches the elements that reads of a collection returned with the elements that were added.
 
 use rustc_hash::FxHashMap;
 
-/// What `tell` says of the place of each element of each answer among what was added, and where those of each answer
-/// begin, with the end.
+/// Returns `convert` of the index in `added` of each element of each result, and the offsets of the results.
 ///
-/// None where an element is none (an iterator says so with None), was never added, or added twice, or shown twice by one
-/// answer, and for 2^32 of either. O(added + elements).
+/// Returns None if an element is None, was never added, was added twice or occurs twice in one result, or if there are
+/// 2^32 or more added elements or results. O(added + elements).
 pub fn places<Answer: Iterator<Item = Option<i64>>, Told>(
     added: impl Iterator<Item = Option<i64>>,
     answers: impl Iterator<Item = Answer>,
@@ -15,7 +14,7 @@ pub fn places<Answer: Iterator<Item = Option<i64>>, Told>(
     let added = added.collect::<Option<Vec<_>>>()?;
     let index = Index::new(&added)?;
     let (mut elements, mut starts) = (Vec::new(), vec![0]);
-    let mut shown_by = vec![0; added.len()]; // the last answer that showed it, from 1
+    let mut shown_by = vec![0; added.len()]; // the last result that contained it, from 1
     for (number, answer) in (1u32..).zip(answers) {
         for element in answer {
             let place = index.place(element?)?;
@@ -29,9 +28,9 @@ pub fn places<Answer: Iterator<Item = Option<i64>>, Told>(
     Some((elements, starts))
 }
 
-/// Where numbers stand, each of which there is once.
+/// Maps distinct integers to their indices.
 enum Index {
-    /// By their distance from the least, where they lie close together, as counted ones do; `NOWHERE` is between them.
+    /// A direct lookup table by offset from `least`, for dense integers. Gaps hold `NOWHERE`.
     Table {
         least: i64,
         places: Vec<u32>,
@@ -42,7 +41,7 @@ enum Index {
 const NOWHERE: u32 = u32::MAX;
 
 impl Index {
-    /// None where there is one twice, and for 2^32 of them.
+    /// Returns None if an integer occurs twice, or if there are 2^32 or more.
     fn new(numbers: &[i64]) -> Option<Self> {
         let last = u32::try_from(numbers.len()).ok().filter(|&count| count < NOWHERE)?;
         let least = numbers.iter().copied().min().unwrap_or(0);

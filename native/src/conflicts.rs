@@ -1,13 +1,14 @@
-//! The writes that reads passed over.
+//! Finds the writes in a read's causal past that compete with the write that it returned.
 
 use crate::clocks::Chains;
 use crate::writers::{Sight, Writers};
 
-/// For each read the last write of its key in its past, in each chain, unless it is what was read, or in the past of that.
+/// Finds for each read and chain the last write of its key in its past, unless that is the write that it returned or in
+/// the past of that write.
 ///
-/// `reads` are (row, key, the row of the write that was read, or -1), `writes` are (row, key), with keys below `keys`. The
-/// answer has the number of the read and the row of the write, by read and then by chain. O(writes + reads * chains), as long
-/// as reads that follow one another know about as much; each of these steps costs the logarithm of the difference.
+/// `reads` are (row, key, source row or -1), and `writes` are (row, key), with keys below `keys`. Returns read indices
+/// and write rows, sorted by read and then by chain. O(writes + reads * chains) if consecutive reads have similar
+/// clocks; otherwise each step costs the logarithm of the difference.
 pub fn conflicts(
     reads: &[[i64; 3]],
     writes: &[[i64; 2]],
@@ -23,7 +24,7 @@ pub fn conflicts(
         let (mine, known) = (clock(row), (source >= 0).then(|| clock(source)));
         sight.advance(mine);
         let own = chains.spots[row as usize].chain as usize;
-        let seen = |chain| mine[chain] - i32::from(chain == own); // a row is no cause of itself
+        let seen = |chain| mine[chain] - i32::from(chain == own); // a row is not in its own past
         sight.last(key, seen, |chain| known.map_or(0, |known| known[chain]), &mut passed);
         for write in passed.drain(..) {
             read.push(number as i64);

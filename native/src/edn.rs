@@ -1,12 +1,13 @@
-//! Plain EDN as JSON: maps, vectors and lists of keywords, whole numbers and strings without escapes, nil, true and false.
+//! Converts a plain subset of EDN to JSON.
 //!
-//! Whatever else there is, whatever is broken and whatever goes on in the next line is left to the reader in Python.
+//! The subset has maps, vectors, lists, keywords, integers, strings without escapes, nil, true and false. Anything
+//! else, including malformed or incomplete input, is left to the Python reader.
 
 const DEPTH_MAX: usize = 16;
 const KEYS_MAX: usize = 32;
 pub const RECORD: &[u8] = b"#jepsen.history.Op{";
 
-/// One JSON array with all forms of this text, or None where one of them is not plain.
+/// Returns a JSON array of all forms in `text`, or None if one of them is not plain.
 pub fn as_json(text: &str) -> Option<String> {
     let mut json = Vec::with_capacity(text.len() + 16);
     let mut reader = Reader { text: text.as_bytes(), at: 0, json: &mut json, takes_maps: true };
@@ -21,7 +22,7 @@ pub fn as_json(text: &str) -> Option<String> {
     String::from_utf8(json).ok()
 }
 
-/// Take the value that a text begins with from it, and write it as JSON; None where it is not plain, or has a map in it.
+/// Consumes the first value of `text` and writes it as JSON. Returns None if it is not plain or contains a map.
 pub fn take_value(text: &mut &[u8], depth: usize, json: &mut Vec<u8>) -> Option<()> {
     let mut reader = Reader { text, at: 0, json, takes_maps: false };
     reader.value(depth)?;
@@ -36,7 +37,7 @@ pub fn after_space(mut text: &[u8]) -> &[u8] {
     text
 }
 
-/// The letters, digits and signs that a text begins with, where a space or a bracket ends them.
+/// Returns the token at the start of `text`, if it is followed by whitespace, a bracket or the end.
 #[inline]
 pub fn word(text: &[u8]) -> Option<&[u8]> {
     let length = text.iter().position(|&byte| !IN_WORDS[usize::from(byte)]).unwrap_or(text.len());
@@ -47,7 +48,7 @@ pub fn word(text: &[u8]) -> Option<&[u8]> {
     (length > 0 && ends).then(|| &text[..length])
 }
 
-/// Whether it is a whole number of less than 64 bits, in its shortest spelling.
+/// Returns whether `word` is a canonically written integer that safely fits into 64 bits.
 #[inline]
 pub fn is_plain_number(word: &[u8]) -> bool {
     match word.strip_prefix(b"-").unwrap_or(word) {
@@ -66,7 +67,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Whether anything follows the space that is skipped.
+    /// Skips whitespace and returns whether any input is left.
     fn skip_space(&mut self) -> bool {
         self.at = self.text.len() - after_space(&self.text[self.at..]).len();
         self.at < self.text.len()
@@ -131,7 +132,7 @@ impl<'a> Reader<'a> {
         None
     }
 
-    /// The name of a field: a keyword, a string or a whole number, all of which JSON writes as strings.
+    /// Reads a map key: a keyword, string or integer, each of which becomes a JSON string.
     fn name(&mut self) -> Option<&'a [u8]> {
         let begin = self.at;
         match self.text[begin] {

@@ -1,7 +1,6 @@
-//! A binary search for those who have a good guess.
+//! Galloping (exponential) search.
 
-/// How many of `count` things are before something, all of which come first, where it may be about `guess` of them.
-/// O(log d), where the guess is off by d.
+/// Returns the partition point of `is_before` in `0..count`, starting at `guess`. O(log d) if the guess is off by d.
 pub fn gallop(count: usize, guess: usize, is_before: impl Fn(usize) -> bool) -> usize {
     let (mut low, mut high, mut step) = (guess, guess, 1);
     while high < count && is_before(high) {
@@ -25,7 +24,7 @@ pub fn gallop(count: usize, guess: usize, is_before: impl Fn(usize) -> bool) -> 
     low
 }
 
-/// Where what is after something begins, among so many of which the last ones may be: for what mostly lies near the end.
+/// Returns the first index in `0..count` at which `is_after` holds. Fast if that is near the end.
 pub fn from_the_end(count: usize, is_after: impl Fn(usize) -> bool) -> usize {
     gallop(count, count, |at| !is_after(at))
 }

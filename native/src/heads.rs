@@ -1,9 +1,9 @@
-//! What comes before writes, as far as that was found out.
+//! The derived predecessors of writes, used while saturating a view.
 
 use crate::clocks::{raise, Clocks, Spot};
 use crate::gallop::from_the_end;
 
-/// The writes that others were found to come before, chain by chain, each with the clock of all that precedes it.
+/// The heads, by chain. A head is a write with a derived incoming edge, stored with the clock of its whole past.
 pub struct Heads(Vec<Chain>);
 
 struct Chain {
@@ -12,12 +12,11 @@ struct Chain {
 }
 
 impl Heads {
-    /// None yet, in so many chains.
     pub fn new(chains: usize) -> Self {
         Self((0..chains).map(|_| Chain { places: Vec::new(), clocks: Clocks::new(chains, 0) }).collect())
     }
 
-    /// Raises a clock by what comes before the heads in it, but for those in another one, of which it has that already.
+    /// Merges into `clock` the past of each head that it contains, skipping heads already covered by `joined`.
     pub fn join(&self, clock: &mut [i32], joined: &mut [i32]) {
         for (chain, Chain { places, clocks }) in self.0.iter().enumerate() {
             if clock[chain] <= joined[chain] {
@@ -31,7 +30,7 @@ impl Heads {
         }
     }
 
-    /// Raises what comes before a write to this clock, which has all that was known of it, and that of the heads after it.
+    /// Sets the past of `write` to `clock`, which must include its old past, and propagates it to later heads.
     pub fn raise(&mut self, write: Spot, clock: &[i32]) {
         let (own, place) = (write.chain as usize, write.place);
         let Chain { places, clocks } = &mut self.0[own];
@@ -47,7 +46,7 @@ impl Heads {
             for at in first..places.len() {
                 let is_it = chain == own && at == slot;
                 if !raise(clocks.at_mut(at), clock) && !is_it {
-                    break; // and so do the later ones of the chain: clocks grow along it
+                    break; // clocks grow along a chain, so the later heads are unchanged too
                 }
             }
         }

@@ -1,21 +1,22 @@
-//! Memory in huge pages where much is asked for. A table of a million entries that lies in pages of 4 KB costs more in page faults
-//! and in looking pages up than in all that is computed with it.
+//! An allocator that uses huge pages for large blocks. With 4 KB pages, page faults and TLB misses on a table of a
+//! million entries cost more than the computation itself.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::ptr::{copy_nonoverlapping, null_mut};
 
-/// The size of a huge page. A recent Linux lets a mapping of whole ones begin with one; an older one leaves small pages at its edges.
+/// The size of a huge page. Recent Linux kernels align mappings of whole huge pages; older ones use small pages at the
+/// edges.
 const HUGE: usize = 2 << 20;
 
 pub struct HugePages;
 
-/// The size of the mapping that such a block has for itself; None where it is left to the system's allocator.
+/// Returns the size of a block's own mapping, or None if the block goes to the system allocator.
 #[inline]
 fn mapping(size: usize, layout: Layout) -> Option<usize> {
     (size >= HUGE && layout.align() <= 4096).then(|| size.next_multiple_of(HUGE))
 }
 
-// SAFETY: the layout of a block tells who gave it. A new mapping is zero, begins with a page, and overlaps nothing.
+// SAFETY: a block's layout determines its allocator. A new mapping is zeroed, page-aligned and overlaps nothing.
 unsafe impl GlobalAlloc for HugePages {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         mapping(layout.size(), layout).map_or_else(|| System.alloc(layout), |size| mapped(size))

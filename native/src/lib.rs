@@ -1,4 +1,4 @@
-//! The hot loops of upheld, each behind one Python function that has a slow twin.
+//! The Rust core of upheld. Each exported function speeds up a hot loop and has a slower Python fallback.
 
 use pyo3::prelude::*;
 

@@ -1,11 +1,12 @@
 //! A counting sort.
 
-/// Things by their numbers, which are below `count`, and where those of each begin, with the end. O(things + count).
+/// Sorts (key, item) pairs stably by key, for keys below `count`. Returns the items, and the `count + 1` offsets that
+/// delimit the groups. O(items + count).
 pub fn parted<Thing: Copy + Default>(
     things: impl Iterator<Item = (usize, Thing)> + Clone,
     count: usize,
 ) -> (Vec<Thing>, Vec<u32>) {
-    let mut starts = vec![0u32; count + 2]; // of each one place to the right, until its things are there
+    let mut starts = vec![0u32; count + 2]; // shifted right by one until the items are placed
     things.clone().for_each(|(number, _)| starts[number + 2] += 1);
     for at in 2..count + 2 {
         starts[at] += starts[at - 1];

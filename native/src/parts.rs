@@ -1,18 +1,18 @@
-//! Strings that were put together, taken apart again.
+//! Splits strings that were built by appending back into their parts.
 
 use std::cell::OnceCell;
 
 use rustc_hash::FxHashMap;
 
-/// So many parts are recent ones at least; they stay in the processor's cache.
+/// The size of one generation of recent parts, small enough to stay in the CPU cache.
 const RECENT: usize = 1 << 11;
 
 type Part<'a> = (&'a [u8], i32);
 
-/// The codes of the parts of each text, one text after the other, and where each begins, with the end.
+/// Returns the concatenated part codes of all texts, and the offsets that delimit them.
 ///
-/// A text that is not made of these parts has its own code alone. None where a part is empty or begins with another one, so
-/// that nobody can tell. O(characters * distinct sizes of parts); a text that begins with the one before is read from there.
+/// A text that cannot be split yields its own code. Returns None if the split is ambiguous because a part is empty or a
+/// prefix of another. O(characters * distinct part lengths). A text that extends the previous one reuses its parts.
 pub fn split<'a>(
     parts: impl Iterator<Item = (&'a str, i32)>,
     texts: impl Iterator<Item = (&'a str, i32)>,
@@ -20,7 +20,7 @@ pub fn split<'a>(
     let all: Vec<Part> = parts.map(|(part, code)| (part.as_bytes(), code)).collect();
     let (mut parts, mut coming) = (Parts::of(&all)?, all.iter().peekable());
     let (mut elements, mut starts) = (vec![], vec![0]);
-    let mut before: (&[u8], usize) = (b"", 0); // a text, and where its parts begin
+    let mut before: (&[u8], usize) = (b"", 0); // the previous text, and the offset of its parts
     for (text, code) in texts {
         let (text, start) = (text.as_bytes(), elements.len());
         while let Some(&part) = coming.next_if(|part| part.1 <= code) {
@@ -49,17 +49,17 @@ pub fn split<'a>(
 
 struct Parts<'a> {
     all: &'a [Part<'a>],
-    /// Each size, the shortest first, with the bytes that such parts end with. Mostly that is a separator, and then no other size is
-    /// looked up than the right one.
+    /// Each part length in ascending order, with the last bytes of such parts. The last byte is usually a separator, so
+    /// only the right length is looked up.
     sizes: Vec<(usize, [bool; 256])>,
-    /// The latest, and those before them. Codes are given as values come up, and what is new in a text was mostly added just before.
+    /// Two generations of recent parts. Codes follow first occurrence, and a text's new parts were usually just added.
     recent: [FxHashMap<&'a [u8], i32>; 2],
-    /// Of all; made when one is looked for that is not recent.
+    /// All parts, built on the first miss in `recent`.
     codes: OnceCell<FxHashMap<&'a [u8], i32>>,
 }
 
 impl<'a> Parts<'a> {
-    /// None where one is empty or begins with another one.
+    /// Returns None if a part is empty or a prefix of another.
     fn of(all: &'a [Part<'a>]) -> Option<Self> {
         let mut sizes: Vec<(usize, [bool; 256])> = vec![];
         for (part, _) in all {
@@ -81,7 +81,7 @@ impl<'a> Parts<'a> {
         self.recent[0].insert(part, code);
     }
 
-    /// The size and the code of the part that a text begins with.
+    /// Returns the length and code of the part at the start of `text`.
     fn first_of(&self, text: &[u8]) -> Option<(usize, i32)> {
         let sizes = self.sizes.iter().take_while(|(size, _)| *size <= text.len());
         let mut sizes = sizes.filter(|(size, ends)| ends[usize::from(text[size - 1])]);

@@ -1,11 +1,11 @@
-//! What comes before what: an order of all rows, and the past of each as a clock.
+//! A precedence graph over rows, with a topological order and vector clocks.
 
 use crate::clocks::{raise, Chains, Spot};
 use crate::parted::parted;
 
-/// Rows, each with those right before it, and an order along these.
+/// The direct predecessors of each row, and a topological order.
 pub struct Precedence {
-    /// What comes right before each row, and where that begins.
+    /// The predecessors grouped by row, and the offsets of the groups.
     before: Vec<u32>,
     starts: Vec<u32>,
     order: Vec<u32>,
@@ -16,12 +16,12 @@ enum State {
     New,
     Begun,
     Done,
-    /// On a cycle, or behind one.
+    /// On a cycle, or reachable from one.
     Stuck,
 }
 
 impl Precedence {
-    /// Edges of each kind are columns of where they begin and end, numbers of rows below `rows`. O(rows + edges).
+    /// Builds the graph from (sources, targets) columns of row indices below `rows`. O(rows + edges).
     pub fn new(rows: usize, edges: &[(&[i64], &[i64])]) -> Self {
         let edges = edges.iter().flat_map(|&(before, after)| after.iter().zip(before));
         let (before, starts) = parted(edges.map(|(&row, &cause)| (row as usize, cause as u32)), rows);
@@ -34,12 +34,12 @@ impl Precedence {
         self.starts.len() - 1
     }
 
-    /// The rows by number, each after what comes before it; without those on cycles, and behind them.
+    /// Returns the rows in topological order, without those on a cycle or reachable from one.
     pub fn order(&self) -> &[u32] {
         &self.order
     }
 
-    /// Depth first, so that rows which are near to each other stay so.
+    /// Sorts depth first, which keeps neighboring rows close together.
     fn sort(&mut self) {
         let (mut states, mut todo) = (vec![State::New; self.rows()], Vec::new());
         for row in 0..self.rows() as u32 {
@@ -68,9 +68,9 @@ impl Precedence {
         &self.before[self.starts[row as usize] as usize..self.starts[row as usize + 1] as usize]
     }
 
-    /// Tells how many rows of each chain are in the past of each row, itself included. O((rows + edges) * chains).
+    /// Computes the vector clock of each row, including the row itself. O((rows + edges) * chains).
     ///
-    /// Edges lead from each row of a chain to the next one, and there is no cycle.
+    /// The graph must be acyclic and have an edge from each row of a chain to the next.
     pub fn clocks(&self, chains: &Chains, clocks: &mut [i32]) {
         let width = chains.count;
         let mut mine = vec![0i32; width];

@@ -1,7 +1,7 @@
-//! The order that the reads of one session impose on its view: saturation with clocks that only grow.
+//! Saturates the order that a session's reads impose on its view, using vector clocks that only grow.
 //!
-//! `checkers/causality/views_search.py` is the definition, step for step, but that a read whose past has grown is checked here
-//! for what it grew by.
+//! This follows `checkers/causality/views_search.py` step by step, except that a read whose past has grown is rechecked
+//! only against the new part.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -13,23 +13,23 @@ use crate::gallop::from_the_end;
 use crate::heads::Heads;
 use crate::writers::{Sight, Write, Writers};
 
-/// A history by chain, by key and by reader. Numbers of rows, reads and keys are from 0, -1 stands for none.
+/// A history indexed by chain, key and reader. Rows, reads and keys are numbered from 0, and -1 means none.
 pub struct Layout<'a> {
-    /// What the model gives each row, a number for each chain; None where that is its place in its session alone.
+    /// The base clock that the consistency model gives each row, or None if it gives only session order.
     pub clocks: Option<&'a [i32]>,
     pub chains: Chains,
-    /// What the session of each row did before it.
+    /// Each row's predecessor in its session.
     pub previous: &'a [i64],
-    /// Reads (key, source), and where those of each row begin.
+    /// The (key, source) of each read, and the offset of each row's reads.
     pub reads: &'a [[i64; 2]],
     pub first_read: &'a [i64],
     pub writers: Writers,
 }
 
-/// A write that comes before another in a view, since the read comes after both and returned that.
+/// A derived edge [earlier write, later write, read]: the read follows both writes and returned the later one.
 pub type Pair = [i64; 3];
 
-/// What was found out about a view: pairs, and why it has no order, if it has none.
+/// The result of saturating a view: the derived edges, and the edge that closes a cycle, if any.
 pub struct View {
     pub pairs: Vec<Pair>,
     pub clash: Option<Pair>,
@@ -62,14 +62,14 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// Transactions of one session, one after the other, whose reads are to be explained: of one key or (-1) of all.
+/// The transactions of one session whose reads are checked, for one key or for all (-1).
 pub struct Reader<'a> {
     /// In ascending order.
     pub rows: &'a [i64],
     pub key: i64,
 }
 
-/// Saturates the views of readers, up to the first that has no order.
+/// Saturates each reader's view, and stops after the first that has a conflict.
 pub fn search<'a>(layout: &'a Layout, readers: impl Iterator<Item = Reader<'a>>) -> Vec<View> {
     let (mut found, mut own) = (Vec::new(), Clocks::new(layout.chains.count, 0));
     for reader in readers {
@@ -83,7 +83,7 @@ pub fn search<'a>(layout: &'a Layout, readers: impl Iterator<Item = Reader<'a>>)
     found
 }
 
-/// What a read returned.
+/// A read, and the write that it returned.
 #[derive(Clone, Copy)]
 struct Read {
     read: u32,
@@ -91,7 +91,7 @@ struct Read {
     source: Option<Write>,
 }
 
-/// How many rows of each chain come before something or are it; what comes before the heads among them may be missing.
+/// A vector clock. Unless `is_whole`, it may lack the derived past of the heads that it contains.
 struct Clock<'a> {
     counts: Cow<'a, [i32]>,
     is_whole: bool,
@@ -100,20 +100,20 @@ struct Clock<'a> {
 struct Search<'a> {
     layout: &'a Layout<'a>,
     rows: &'a [i64],
-    /// Whether some of these are in a chain.
+    /// Whether each chain contains one of `rows`.
     is_mine: Vec<bool>,
-    /// What they read, and where the reads of each begin.
+    /// The reads of `rows`, and the offset of each row's reads.
     reads: Vec<Read>,
     first_read: Vec<u32>,
-    /// What comes before each of them, as far as they are done; of the others, what the model gives.
+    /// The clock of each row: saturated for the first `done` rows, and the base clock for the rest.
     own: &'a mut Clocks,
     done: usize,
-    /// Room for the clock of what is joined already.
+    /// Scratch space for `Heads::join`.
     joined: Vec<i32>,
     heads: Heads,
     sight: Sight<'a>,
     returned: FxHashMap<u32, Write>,
-    /// The rows whose reads are to be checked again, and for which part of their past they have been.
+    /// The rows whose reads must be rechecked, each with the clock up to which they were checked.
     dirty: BTreeMap<usize, Vec<i32>>,
     pairs: Vec<Pair>,
 }
@@ -157,7 +157,7 @@ impl<'a> Search<'a> {
         View { pairs: self.pairs, clash }
     }
 
-    /// Takes the next row, and checks its reads, and again those whose past grows by that.
+    /// Adds the next row, checks its reads, and rechecks the reads whose past grows as a result.
     fn step(&mut self, at: usize) -> Option<Pair> {
         if let Some(clash) = self.advance(at) {
             return Some(clash);
@@ -176,7 +176,7 @@ impl<'a> Search<'a> {
         self.first_read[at] as usize..self.first_read[at + 1] as usize
     }
 
-    /// What comes before a write, and how far that is known without a look at the heads in it.
+    /// Returns the clock of a write without consulting the heads.
     fn clock(&self, write: Write) -> Clock<'_> {
         if self.is_mine[write.spot.chain as usize] {
             let (rows, row) = (&self.rows[..self.done], i64::from(write.row));
@@ -192,7 +192,7 @@ impl<'a> Search<'a> {
         self.whole(self.clock(write))
     }
 
-    /// With what comes before the heads in it.
+    /// Completes a clock with the past of the heads that it contains.
     fn whole(&self, Clock { counts, is_whole }: Clock) -> Vec<i32> {
         let mut counts = counts.into_owned();
         if !is_whole {
@@ -202,7 +202,7 @@ impl<'a> Search<'a> {
         counts
     }
 
-    /// The next transaction of the reader: after the last one, and after the writes that it read.
+    /// Orders the reader's next transaction after its previous one and after the writes that it read.
     fn advance(&mut self, at: usize) -> Option<Pair> {
         let row = self.rows[at];
         if self.layout.clocks.is_none() {
@@ -214,7 +214,7 @@ impl<'a> Search<'a> {
                 }
                 raise(self.own.at_mut(at), &clock);
             }
-        } // otherwise the model gives these, and nothing is its own cause
+        } // otherwise the base clocks contain these edges and are acyclic
         if at > 0 {
             let (last, mine) = self.own.last_and(at);
             raise(mine, last);
@@ -225,7 +225,7 @@ impl<'a> Search<'a> {
         None
     }
 
-    /// Each write that comes before a read comes before the one that the read returned.
+    /// Orders each write in the past of a row's reads before the write that the read returned.
     fn check(&mut self, at: usize, checked: Option<&[i32]>) -> Option<Pair> {
         let row = self.rows[at];
         self.sight.advance(self.own.at(self.done - 1));
@@ -244,7 +244,7 @@ impl<'a> Search<'a> {
         None
     }
 
-    /// The same for one read, which sees so many of the first rows of each chain, and has been checked for some of them.
+    /// Derives the edges for one read whose past is `counts`, skipping the part that was already `checked`.
     fn order(&mut self, Read { read, key, source }: Read, counts: &[i32], checked: Option<&[i32]>) -> Option<Pair> {
         let known = source.map(|source| self.clock(source));
         let candidates = self.candidates(key, counts, checked, known.as_ref().map(|clock| &*clock.counts));
@@ -268,8 +268,8 @@ impl<'a> Search<'a> {
         None
     }
 
-    /// The last writers of a key in each chain, and first of all what the last read returned: it often settles the rest. Those
-    /// that are known to come before the source are left out.
+    /// Returns the last writer of a key in each chain, except those known to precede the source. The write that the
+    /// previous read returned comes first, because it often implies the rest.
     fn candidates(&self, key: u32, counts: &[i32], checked: Option<&[i32]>, known: Option<&[i32]>) -> Vec<Write> {
         let known = |chain: usize| known.map_or(0, |clock| clock[chain]).max(checked.map_or(0, |clock| clock[chain]));
         let is_between = |&Write { spot: Spot { chain, place }, .. }: &Write| {
@@ -281,7 +281,7 @@ impl<'a> Search<'a> {
         found
     }
 
-    /// Raise the clock of the later write to this one, and those of all that it comes before.
+    /// Records an edge, raises the later write's clock to `clock`, and propagates that to its successors.
     fn add(&mut self, pair: Pair, later: Write, clock: &[i32]) {
         self.pairs.push(pair);
         let (chain, place) = (later.spot.chain as usize, later.spot.place);

@@ -1,4 +1,4 @@
-//! Who wrote each key, chain by chain.
+//! An index of the writers of each key, by chain.
 
 use std::ops::Range;
 
@@ -6,7 +6,7 @@ use crate::clocks::{Chains, Spot};
 use crate::gallop::gallop;
 use crate::parted::parted;
 
-/// A write, and where it stands.
+/// A write's row and its position in its chain.
 #[derive(Clone, Copy, Default)]
 pub struct Write {
     pub row: u32,
@@ -15,20 +15,20 @@ pub struct Write {
 
 /// The writers of every key.
 pub struct Writers {
-    /// The chain of each group: the writers of one key in one chain.
+    /// The chain of each group. A group holds the writers of one key in one chain.
     chains: Vec<u32>,
-    /// Where the groups of each key begin.
+    /// The offset of each key's groups.
     first_group: Vec<u32>,
-    /// Writers, group by group, and where those of each begin: their places in their chain, and their rows.
+    /// The (index in chain, row) of the writers by group, and the offsets of the groups.
     writers: Vec<(i32, u32)>,
     begins: Vec<u32>,
-    /// The place and the group of every write, chain by chain, and where those of each chain begin.
+    /// The (index in chain, group) of the writes by chain, and the offsets of the chains.
     told: Vec<(i32, u32)>,
     first_told: Vec<u32>,
 }
 
 impl Writers {
-    /// `writes` are (row, key), with keys below `keys`; they are fewer than 2^32. O(writes), if those of a chain are in order.
+    /// Indexes fewer than 2^32 (row, key) pairs with keys below `keys`. O(writes) if each chain's writes are in order.
     pub fn new(writes: &[[i64; 2]], chains: &Chains, keys: usize) -> Self {
         let by_chain = writes.iter().map(|&[row, key]| {
             let spot = chains.spots[row as usize];
@@ -45,7 +45,7 @@ impl Writers {
             }
         }
         let (chains, first_group) = parted(groups.into_iter(), keys);
-        let mut group = first_group.clone(); // of each key, the one of the chain at hand
+        let mut group = first_group.clone(); // each key's group in the current chain
         let tell = |&(Write { spot, .. }, key): &(Write, u32)| {
             let group = &mut group[key as usize];
             *group += u32::from(chains[*group as usize] != spot.chain);
@@ -63,18 +63,18 @@ impl Writers {
     }
 }
 
-/// What one who sees more and more of each chain knows of the writers of one key, or of all.
+/// The visible writers of one key, or of all keys, under a clock that only grows.
 pub struct Sight<'a> {
     writers: &'a Writers,
     key: i64,
-    /// How many of what each chain tells are seen.
+    /// For each chain, the offset of its first write that is not yet visible.
     next: Vec<u32>,
-    /// The place of the last writer of each group that is seen, or -1, and how many come before the next one.
+    /// For each group, the chain index of its last visible writer (or -1), and the offset of the next writer.
     last: Vec<(i32, u32)>,
 }
 
 impl<'a> Sight<'a> {
-    /// Of one key, or (-1) of all.
+    /// Creates a cursor for one key, or for all keys if `key` is -1.
     pub fn new(writers: &'a Writers, key: i64) -> Self {
         let (groups, next) = if key < 0 {
             (0..writers.chains.len(), writers.first_told.clone())
@@ -84,7 +84,7 @@ impl<'a> Sight<'a> {
         Self { writers, key, next, last: writers.begins[groups].iter().map(|&begin| (-1, begin)).collect() }
     }
 
-    /// Sees the first rows of each chain, so many; what was seen stays so.
+    /// Makes the first `counts[chain]` rows of each chain visible. Visible rows stay visible.
     pub fn advance(&mut self, counts: &[i32]) {
         let writers = self.writers;
         if self.key >= 0 {
@@ -107,7 +107,7 @@ impl<'a> Sight<'a> {
         }
     }
 
-    /// The last writer of a key in each chain among its first rows, so many, unless it is among those known.
+    /// Appends to `found` the last writer of `key` in each chain whose index is in `known(chain)..seen(chain)`.
     pub fn last(&self, key: i64, seen: impl Fn(usize) -> i32, known: impl Fn(usize) -> i32, found: &mut Vec<Write>) {
         let groups = self.writers.groups(key);
         let first = if self.key < 0 { 0 } else { groups.start };

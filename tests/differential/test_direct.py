@@ -1,8 +1,8 @@
-"""What is decided without a search is what brute force says, and the algorithms of both engines find the same.
+"""Differential tests of the monitors: against brute force, and the Rust core against the Python fallback.
 
-    UPHELD_LAWS=long pytest tests/differential/test_direct.py
+    UPHELD_LAWS=long pytest tests/differential/test_monitors.py
 
-judges 10,000 histories of each object; `native/difftest` holds the native algorithms alone against brute force, on a million.
+checks 10,000 histories per object. `native/difftest` checks the Rust monitors against brute force on a million.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Which algorithms there are."""
+"""The table of linearizability monitors."""
 
 from __future__ import annotations
 
@@ -37,4 +37,4 @@ ALGORITHMS: Final[Mapping[str, ModuleType]] = {
     "tickets": tickets,
     "unique-ids": unique_ids,
 }
-"""By the names that models have for the kind of object that they are."""
+"""The monitor modules, keyed by the `kind` that a model declares in `acts_as`."""

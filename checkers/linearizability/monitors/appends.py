@@ -1,4 +1,9 @@
-"""Lists that grow at their end: `append` adds an element, `get` answers all."""
+"""Linearizability monitor for append-only lists: `append` adds an element and `get` returns the whole list.
+
+Runs `chains` if all elements are unique, and `duplicate_appends` otherwise.
+
+Cost: nearly linear in the number of operations plus the total length of the results.
+"""
 
 from __future__ import annotations
 
@@ -7,8 +12,8 @@ from typing import Final
 from . import chains, namesakes
 from .operations import Core, Deed, Linearization, Operations, Told
 
-METHOD: Final = "the elements that were seen"
-RULE: Final = "a read shows all that was appended before it, once, and in one order for everybody"
+METHOD: Final = "matching observed elements with appends"
+RULE: Final = "a read must contain each earlier append exactly once, and all reads must agree on the order"
 ADDS_UP: Final = True
 DEEDS: Final = {
     "append": Deed(chains.APPEND, Told.VALUE),
@@ -17,6 +22,5 @@ DEEDS: Final = {
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In time linear in the operations and the elements of the answers."""
     found = chains.decide(operations)
     return namesakes.decide(operations) if found is None else found

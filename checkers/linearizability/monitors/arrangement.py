@@ -1,4 +1,4 @@
-"""Operations of a cell in chains: nothing comes between those of one chain."""
+"""A register's operations, grouped into chains that are contiguous in every linearization."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from .zones import Timetable
 
 
 class Arrangement(NamedTuple):
-    """Operations in chains, and when each chain has the cell to itself."""
+    """Chains of operations, and the time at which each chain has exclusive use of the register."""
 
     chains: Sequence[Sequence[int]]
     timetable: Timetable
 
     def order(self) -> list[int]:
-        """All of them."""
+        """Return the operations of all chains in linearization order."""
         return [each for number in self.timetable.order() for each in self.chains[number]]

@@ -1,6 +1,10 @@
-"""A bag, or pool: whatever is in it may come out next.
+"""Linearizability monitor for a bag (multiset), from which a take may return any element.
 
-So elements know nothing of each other, but for those who find the bag empty.
+Elements constrain each other only through operations that found the bag empty.
+
+Precondition: each element is added at most once.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -12,11 +16,10 @@ from .queue import DEEDS
 
 __all__ = ["DEEDS", "METHOD", "decide"]
 
-METHOD = "when elements came and went"
+METHOD = "the lifetimes of elements"
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In nearly linear time."""
     return containers.decide(Discipline(_order, _due, containers.of_one), operations)
 
 

@@ -1,4 +1,4 @@
-"""A cell: `read` answers its value, `write` replaces it, `swap` does both, and `cas` replaces it if it is what was expected."""
+"""Register operations: `read` returns the value, `write` sets it, `swap` does both, `cas` is compare-and-set."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _MOST: Final = (UNTOLD, NULL, 1, UNTOLD)
 
 
 def left(operations: Operations, each: int) -> int | None:
-    """The value that an operation left, if it took effect; None for one that leaves what is there."""
+    """Return the value that an operation writes if it takes effect, or None if it leaves the register unchanged."""
     first, second = operations.first[each], operations.second[each]
     match operations.deed[each]:
         case 1 | 3:  # WRITE, SWAP
@@ -23,7 +23,7 @@ def left(operations: Operations, each: int) -> int | None:
 
 
 def found(operations: Operations, each: int) -> int | None:
-    """The value that an operation found, as far as it is known."""
+    """Return the value that an operation found in the register, or None if that is unknown."""
     deed = operations.deed[each]
     if deed == CAS:
         return operations.first[each] if operations.answer[each] else None
@@ -31,5 +31,5 @@ def found(operations: Operations, each: int) -> int | None:
 
 
 def is_absurd(operations: Operations, each: int) -> bool:
-    """Whether no cell ever answers so."""
+    """Return whether an operation has a result that its kind can never return."""
     return not operations.is_pending(each) and operations.answer[each] > _MOST[operations.deed[each]]

@@ -1,8 +1,13 @@
-"""What was put and appended, where each element is added once.
+"""Linearizability of puts and appends with unique elements.
 
-Whoever added or saw something after a put, or after the empty start, is in one chain with it: nobody can have replaced it in
-between. In a chain, whoever adds element k has level 2k - 1, and whoever saw k elements 2k. What was added and never seen is a
-chain of its own.
+A chain starts with a put or with the empty initial state, and contains every operation that extended or observed that
+list. No other put can come in between, so the chains are ordered with the zone algorithm (`zones`). Within a chain, the
+operation that adds element k has level 2k - 1, and a get that returns k elements has level 2k. A completed put or
+append that was never observed forms its own chain.
+
+Precondition: each element is added at most once. Otherwise the history is left undecided.
+
+Cost: nearly linear in the number of operations plus the total length of the results.
 """
 
 from __future__ import annotations
@@ -17,11 +22,11 @@ from .zones import Zone, ZoneClash, ordered
 PUT, APPEND, GET = range(3)
 
 START: Final = 0
-"""The chain that began with nothing. That of a put, or of what nobody saw, is one more than the operation's number."""
+"""The id of the chain that starts with the empty list. Other chains use their first operation's index plus one."""
 
 
-class ChainClash(Exception):  # it is an answer, and no error
-    """These operations cannot all have answered so."""
+class ChainClash(Exception):  # a result, not an error
+    """Raised with operations whose results contradict each other."""
 
     def __init__(self, *operations: int) -> None:
         super().__init__(operations)
@@ -29,7 +34,7 @@ class ChainClash(Exception):  # it is an answer, and no error
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In time linear in the operations and the elements of the answers; None where something is added again."""
+    """Return a linearization or a core, or None if an element is added more than once."""
     adds = [each for each in range(len(operations)) if operations.deed[each] != GET]
     adder = {operations.first[each]: each for each in adds}
     if len(adder) < len(adds):
@@ -44,10 +49,10 @@ class _Chains:
     def __init__(self, operations: Operations, adder: Mapping[int, int]) -> None:
         self.operations, self.adder = operations, adder
         self.chain: dict[int, int] = {}
-        """Of each operation that took effect."""
+        """The chain of each operation that took effect."""
         self.level = dict.fromkeys(range(len(operations)), 1)
         self.longest: dict[int, int] = {}
-        """Of each chain the first `get` that saw most."""
+        """For each chain, the first get with the longest result."""
         completed = [each for each in range(len(operations)) if not operations.is_pending(each)]
         gets = [each for each in completed if operations.deed[each] == GET]
         self.see(gets)
@@ -61,11 +66,10 @@ class _Chains:
             self.chain.setdefault(each, each + 1)
 
     def seen_by(self, get: int) -> Sequence[int]:
-        """The elements that it answered."""
         return self.operations.lists[self.operations.answer[get]]
 
     def see(self, gets: Iterable[int]) -> None:
-        """Tell of each `get` by the first element which chain it saw."""
+        """Assign each get to a chain, based on the first element of its result."""
         for get in gets:
             seen = self.seen_by(get)
             if seen and seen[0] not in self.adder:
@@ -79,7 +83,7 @@ class _Chains:
                 self.longest[self.chain[get]] = get
 
     def claim(self, chain: int) -> None:
-        """Give to a chain those who added what was seen of it."""
+        """Assign to a chain the operations that added its observed elements."""
         longest = self.longest[chain]
         for at, element in enumerate(self.seen_by(longest)):
             by = self.adder.get(element)
@@ -90,7 +94,7 @@ class _Chains:
             self.chain[by], self.level[by] = chain, 2 * at + 1
 
     def order(self) -> list[int]:
-        """Chain by chain, and in each by level."""
+        """Return the operations ordered by chain, then by level."""
         members: dict[int, list[int]] = {}
         for each in sorted(self.chain):
             members.setdefault(self.chain[each], []).append(each)
@@ -108,17 +112,16 @@ class _Chains:
         return found
 
     def zone(self, chain: int, members: Sequence[int]) -> Zone:
-        """The time that a chain needs for itself."""
         first_end = 0 if chain == START else min(self.operations.ended[each] for each in members)
         return Zone(first_end, max(self.operations.began[each] for each in members))
 
     def extremes(self, chain: int, members: Sequence[int]) -> Sequence[int]:
-        """Why a chain lasts as long as it does: who ended first, and who began last."""
+        """Return the operations that bound a chain's zone: the first to complete and the last to be invoked."""
         first = [] if chain == START else [min(members, key=self.operations.ended.__getitem__)]
         return self.shown([*first, max(members, key=self.operations.began.__getitem__)])
 
     def shown(self, operations: Sequence[int]) -> Sequence[int]:
-        """These operations of one chain, with whoever saw that they are."""
+        """Return these operations of one chain, plus a get that proves their membership if one is needed."""
         highest = max(reversed(operations), key=self.level.__getitem__)
         longest = self.longest.get(self.chain[highest])
         return operations if longest is None or self.operations.deed[highest] == GET else [*operations, longest]

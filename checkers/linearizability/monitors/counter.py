@@ -1,7 +1,9 @@
-"""A counter that only grows: `add` adds one, `look` answers how many there were.
+"""Linearizability monitor for an increment-only counter: `add` adds one and `look` returns the count.
 
-An addition takes effect when it must: when it ends, or when somebody ends who saw more than there are. Then the one that ends
-first goes first; those that never heard their answer are the last.
+Greedy algorithm: an increment takes effect as late as possible, either at its completion or when a completing read
+needs a higher count. In the second case the open increment that completes first is chosen, and pending ones last.
+
+Cost: nearly linear time. The greedy pass takes O(n log k) for n operations, k of them concurrent.
 """
 
 from __future__ import annotations
@@ -13,19 +15,16 @@ from .events import events
 from .operations import Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
-METHOD: Final = "the number of additions"
-RULE: Final = (
-    "a read counts all additions that ended before it, none that began after it, and no fewer than an earlier read"
-)
+METHOD: Final = "counting increments"
+RULE: Final = "a read must count all earlier increments, no later ones, and at least as many as any earlier read"
 ADDS_UP: Final = True
 ADD, LOOK = range(2)
 DEEDS: Final = {"add": Deed(ADD, Told.ONE), "look": Deed(LOOK, answer=Told.NUMBER)}
 
 
 def decide(operations: Operations) -> Linearization | Core:
-    """In time linear in the operations, and logarithmic in those at once."""
     rank: dict[int, int] = {}
-    least: dict[int, int] = {}  # there are at least so many when somebody looks
+    least: dict[int, int] = {}  # the count at each invocation, a lower bound for a read
     waiting: list[tuple[int, int]] = []
     count = 0
     for _, each, is_end in events(operations):
@@ -51,7 +50,7 @@ def decide(operations: Operations) -> Linearization | Core:
 
 
 def _too_few(operations: Operations, look: int) -> list[int]:
-    """Of one who saw too few: the fewest additions that ended before it began, after another saw how many there were."""
+    """Return a core for a read whose count is too low: the fewest earlier increments, with at most one earlier read."""
     answer, began = operations.answer[look], operations.began[look]
     added: list[int] = []
     best: list[int] | None = None

@@ -1,4 +1,4 @@
-"""Beginnings and ends in the order of time."""
+"""Invocations and completions in real-time order."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .operations import NEVER, Operations
 
 
 class Boundary(NamedTuple):
-    """An operation begins or ends, as the one at this place."""
+    """The invocation or completion of an operation, and its position in real-time order."""
 
     place: int
     operation: int
@@ -17,7 +17,6 @@ class Boundary(NamedTuple):
 
 
 def events(operations: Operations) -> Sequence[Boundary]:
-    """What happened at each place, from the first one on."""
     begins = [Boundary(place, each, is_end=False) for each, place in enumerate(operations.began)]
     ends = [Boundary(place, each, is_end=True) for each, place in enumerate(operations.ended) if place != NEVER]
     return sorted(begins + ends)

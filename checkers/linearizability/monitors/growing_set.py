@@ -1,8 +1,10 @@
-"""A set that only grows: `add` adds an element, `look` answers with all of them, in any order.
+"""Linearizability monitor for a grow-only set: `add` inserts an element and `look` returns all, in any order.
 
-Whoever sees more comes later. So who saw k elements has rank 2k, and who added one comes right before the first who saw it, or
-after everybody if nobody did. Where several added an element, that is the one who began first; the others may come at any
-time, but not before somebody who did not see it.
+Reads are ordered by size: a read of k elements has rank 2k. An add goes directly before the first read that contains
+its element, or last if there is no such read. If several operations add the same element, this applies to the one
+invoked first. The others may go anywhere after the reads that lack the element.
+
+Cost: nearly linear in the number of operations plus the total length of the results.
 """
 
 from __future__ import annotations
@@ -13,15 +15,14 @@ from .events import events
 from .operations import Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
-METHOD: Final = "the elements that were seen"
-RULE: Final = "a read shows all that was added or read before it, and of two reads one shows all that the other does"
+METHOD: Final = "matching observed elements with adds"
+RULE: Final = "a read must contain everything added or read before it, and of any two reads one must contain the other"
 ADDS_UP: Final = True
 ADD, LOOK = range(2)
 DEEDS: Final = {"add": Deed(ADD, Told.VALUE), "look": Deed(LOOK, answer=Told.LIST)}
 
 
 def decide(operations: Operations) -> Linearization | Core:
-    """In time linear in the operations and the elements of the answers."""
     adder: dict[int, int] = {}
     for each in range(len(operations)):
         if operations.deed[each] == ADD:
@@ -41,7 +42,7 @@ def _elements(operations: Operations, look: int) -> tuple[int, ...]:
 
 
 def _seen(operations: Operations, adder: dict[int, int]) -> dict[int, int] | Core:
-    """Who first saw each element, of those who saw fewest; or answers that contradict each other."""
+    """Map each element to the first of the smallest reads that contain it, or return a core if reads conflict."""
     first: dict[int, int] = {}
     for each in range(len(operations)):
         if operations.deed[each] == LOOK and not operations.is_pending(each):
@@ -53,7 +54,7 @@ def _seen(operations: Operations, adder: dict[int, int]) -> dict[int, int] | Cor
         if len(set(elements)) < len(elements) or not adder.keys() >= set(elements):
             return Core([look])
         if not seen.keys() <= set(elements):
-            assert before is not None, "somebody saw more"
+            assert before is not None, "only an earlier read can have seen the missing element"
             return Core(sorted((before, look)))
         seen.update((element, look) for element in elements if element not in seen)
         before = look
@@ -62,7 +63,7 @@ def _seen(operations: Operations, adder: dict[int, int]) -> dict[int, int] | Cor
 
 def _ranks(operations: Operations, adder: dict[int, int], seen: dict[int, int]) -> dict[int, int]:
     rank: dict[int, int] = {}
-    reached = 0  # the highest rank of those that have ended
+    reached = 0  # the highest rank of any completed operation so far
     for _, each, is_end in events(operations):
         if is_end:
             reached = max(reached, rank[each])

@@ -1,4 +1,4 @@
-"""What values hold that are lists."""
+"""Flat storage for list values."""
 
 from __future__ import annotations
 
@@ -11,28 +11,27 @@ import numpy.typing as npt
 Integers = npt.NDArray[np.int64]
 
 Narrow = npt.NDArray[np.int32]
-"""What there is one of for each operation or element. A long history costs more in fresh memory than in all that is computed."""
+"""A column with one entry per operation or element. It is 32-bit because allocation dominates on long histories."""
 
 
 class Lists(NamedTuple):
-    """The elements of lists by their codes, one list after the other, and where each list begins, with the end."""
+    """Lists of value codes, concatenated in `elements`; list i spans `starts[i]` to `starts[i + 1]`."""
 
     elements: Narrow
     starts: Integers
 
     def of(self, number: int) -> list[int]:
-        """The elements of this list."""
+        """Return the elements of the list with this index."""
         found: list[int] = self.elements[self.starts[number] : self.starts[number + 1]].tolist()
         return found
 
     @property
     def size(self) -> int:
-        """How many lists there are."""
+        """The number of lists."""
         return len(self.starts) - 1
 
 
 def joined(many: Sequence[Lists]) -> Lists:
-    """All of these lists."""
     if len(many) == 1:
         return many[0]
     sizes = [np.diff(each.starts) for each in many]

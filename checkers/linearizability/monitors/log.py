@@ -1,8 +1,11 @@
-"""A log: `append` puts an entry at the end and answers its offset, `read` answers the entry at an offset, or null.
+"""Linearizability monitor for a log: `append` returns the entry's offset and `read` returns an entry or null.
 
-The append of entry k has rank 2k + 1. Whoever read it comes later, and whoever found nothing there earlier; both as early as
-what had ended before they began allows. Entries that nobody is known to have appended are by those who never heard their
-answer: by one who gave what was read, or else the lowest by the earliest.
+The append of entry k has rank 2k + 1. Reads of that entry come later, and reads that found the offset empty come
+earlier, each as early as real-time order allows. An offset that no completed append returned is assigned to a pending
+append: one with the value that was read there, or else the lowest offset to the earliest append. If this assignment is
+ambiguous and leads to a conflict, the history is left undecided.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -14,8 +17,8 @@ from .events import events
 from .operations import NULL, Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
-METHOD: Final = "the offsets that were answered"
-RULE: Final = "offsets count the appends in the order in which they took effect, and a read finds what is there by then"
+METHOD: Final = "the returned offsets"
+RULE: Final = "offsets must number the appends in order, and a read must find any entry appended before it"
 APPEND, READ = range(2)
 DEEDS: Final = {
     "append": Deed(APPEND, Told.ELEMENT, Told.NUMBER),
@@ -23,20 +26,19 @@ DEEDS: Final = {
 }
 
 
-class OffsetClash(Exception):  # it is an answer, and no error
-    """These operations cannot all have answered so."""
+class OffsetClash(Exception):  # a result, not an error
+    """Raised with operations whose results contradict each other."""
 
     def __init__(self, *operations: int) -> None:
         super().__init__(operations)
         self.core = Core(sorted(set(operations)))
 
 
-class Doubtful(Exception):  # likewise
-    """Nobody can say who appended what was read."""
+class Doubtful(Exception):  # a result, not an error
+    """Raised if a conflict depends on a guess about which pending append wrote an entry."""
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In time linear in the operations; None where it is doubtful who appended what was read."""
     try:
         return Linearization(_Entries(operations).order())
     except OffsetClash as found:
@@ -46,7 +48,7 @@ def decide(operations: Operations) -> Linearization | Core | None:
 
 
 class _Entries:
-    """Who appended the entry at each offset, and who read it first where nobody answered that it is there."""
+    """The append for each offset, and the first reader of each offset that no completed append returned."""
 
     def __init__(self, operations: Operations) -> None:
         self.operations = operations
@@ -59,10 +61,10 @@ class _Entries:
         self.place()
         self.read()
         self.is_guess = self.guess()
-        """Whether one of several may have appended what was read."""
+        """Whether several pending appends could have written an entry that was read."""
 
     def shows(self, each: int) -> int | None:
-        """The offset at which an operation says that there is an entry."""
+        """Return the offset at which an operation proves that there is an entry, if any."""
         operations = self.operations
         if operations.is_pending(each):
             return None
@@ -71,19 +73,19 @@ class _Entries:
         return None if operations.answer[each] == NULL else operations.first[each]
 
     def told(self, deed: int) -> Iterator[tuple[int, int]]:
-        """The operations that say so, with that offset."""
+        """Yield each operation of this kind that proves an entry, with the entry's offset."""
         for each, done in enumerate(self.operations.deed):
             if done == deed and (offset := self.shows(each)) is not None:
                 yield each, offset
 
     def place(self) -> None:
-        """Those who answered an offset appended the entry there."""
+        """Assign each completed append to the offset that it returned."""
         for each, offset in self.told(APPEND):
             if self.adder.setdefault(offset, each) != each:
                 raise OffsetClash(self.adder[offset], each)
 
     def read(self) -> None:
-        """Everybody reads the same at an offset: what was appended there."""
+        """Check that all reads of an offset agree with each other and with its append."""
         first, answer = self.operations.first, self.operations.answer
         for each, offset in self.told(READ):
             if offset in self.adder:
@@ -95,7 +97,7 @@ class _Entries:
                 raise OffsetClash(by, each)
 
     def guess(self) -> bool:
-        """Find out about entries of which nobody answered that they are there."""
+        """Assign pending appends to the remaining offsets, and return whether the choice was ambiguous."""
         operations = self.operations
         left = [each for each, deed in enumerate(operations.deed) if deed == APPEND and operations.is_pending(each)]
         values = {offset: operations.answer[reader] for offset, reader in self.reader.items()}
@@ -110,13 +112,12 @@ class _Entries:
         return any(operations.first[each] in values.values() for each in left)
 
     def all_about(self, value: int) -> list[int]:
-        """Who read this value where nobody answered that it is there, and who appended it elsewhere."""
+        """Return the completed appends of `value`, and the reads of it at offsets that no append returned."""
         appends = [each for each, _ in self.told(APPEND) if self.operations.first[each] == value]
         return appends + [each for each in self.reader.values() if self.operations.answer[each] == value]
 
     def order(self) -> list[int]:
-        """The operations in order."""
-        operations, why = self.operations, dict[int, int]()  # who comes as late as that by itself
+        operations, why = self.operations, dict[int, int]()  # the operation that forces each rank
         rank, reached = {each: 2 * offset + 1 for offset, each in self.adder.items()}, (0, 0)
         for _, each, is_end in events(operations):
             if is_end:
@@ -132,7 +133,7 @@ class _Entries:
         return found
 
     def clash(self, first: int, second: int, offset: int) -> OffsetClash | Doubtful:
-        """Of one who showed an entry, and ended before somebody began who appended an earlier one, or that."""
+        """Explain an inversion: `first` proves an entry at or after `offset`, but completed before `second` began."""
         if not self.operations.is_pending(second):
             return OffsetClash(first, second)
         if offset in self.reader and not self.is_guess:

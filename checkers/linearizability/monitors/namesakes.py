@@ -1,7 +1,12 @@
-"""Lists in which elements come again: who added which of them, as far as the times tell.
+"""Linearizability of append-only lists with duplicate elements.
 
-What was added after a look was not seen by it, nor was what was added before the list began anew. Where nobody ever put, of two
-who added the same the one who both began and ended first may be taken for the one who is seen first.
+Uses real-time order to match each observed element to one append, then runs the algorithm for unique elements
+(`chains`). If a match was ambiguous, a linearization is still valid, but a refutation that depends on it is discarded.
+Gives up if more than `DUPLICATES_MAX` operations append the same observed element.
+
+A get cannot observe an element that was added after it, or before the last put. In a history without puts, if one of
+two equal appends both began and completed first, it can be matched with the first occurrence without loss of
+generality.
 """
 
 from __future__ import annotations
@@ -17,11 +22,10 @@ from .chains import APPEND, GET, PUT
 from .operations import UNTOLD, Core, Linearization, Operations
 
 MANY: Final = 8
-"""Where more operations add the same, nobody tries to tell them apart."""
+"""The maximum number of operations that may add the same observed element."""
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """As if each operation added something of its own. Where it is a guess who did, an order counts, and a core does not."""
     namesakes = _Namesakes(operations)
     if any(len(namesakes.adders.get(element, ())) > MANY for seen in operations.lists for element in seen):
         return None
@@ -42,7 +46,7 @@ def decide(operations: Operations) -> Linearization | Core | None:
 
 
 class Seen(NamedTuple):
-    """Who added what a `get` saw, and whether that is a guess."""
+    """The operations matched with the elements of a get's result, and whether the match was ambiguous."""
 
     adders: tuple[int, ...]
     is_guess: bool
@@ -52,19 +56,19 @@ class _Namesakes:
     def __init__(self, operations: Operations) -> None:
         self.operations = operations
         self.adders: dict[int, list[int]] = {}
-        """Of each element."""
+        """The operations that add each element."""
         for each, deed in enumerate(operations.deed):
             if deed != GET:
                 self.adders.setdefault(operations.first[each], []).append(each)
         self.puts = [each for each, deed in enumerate(operations.deed) if deed == PUT]
 
     def put_before(self, get: int) -> int | None:
-        """The put that began last of those that had ended when this one began."""
+        """Return the last-invoked put among those that completed before `get` began."""
         ended, began = self.operations.ended, self.operations.began[get]
         return next((each for each in reversed(self.puts) if ended[each] < began), None)
 
     def seen_by(self, get: int) -> Seen:
-        """Who added each element that it saw."""
+        """Match each element of a get's result with the operation that added it."""
         found: list[int] = []
         is_guess, taken = False, set[int]()
         ended = self.operations.ended.__getitem__
@@ -81,7 +85,7 @@ class _Namesakes:
         return Seen(tuple(found), is_guess)
 
     def may_be_seen(self, get: int, adder: int, first: int | None) -> bool:
-        """Whether a `get` may have seen what this operation added: as the first element, or after what `first` added."""
+        """Return whether `get` can have observed `adder`: as the first element if `first` is None, else after `first`."""
         deed, began, ended = self.operations.deed, self.operations.began, self.operations.ended
         if began[adder] > ended[get]:
             return False
@@ -93,7 +97,7 @@ class _Namesakes:
         return deed[adder] == APPEND and (deed[first] == APPEND or ended[adder] > began[first])
 
     def proof(self, operation: int) -> Iterator[int]:
-        """An operation, and those that tell who added what it saw."""
+        """Yield an operation, and the operations that justify the match of its elements."""
         yield operation
         if self.operations.deed[operation] != GET:
             return

@@ -1,4 +1,4 @@
-"""Hands a history to the native core: a long one in threads, so that keys are decided side by side and Ctrl-C is heard."""
+"""Runs a monitor in the Rust core. Long histories use threads, so keys are checked in parallel and Ctrl-C works."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from .pure import Answer
 from .telling import ToldColumns
 
 LONG: Final = 50_000
-"""So many operations are worth a thread."""
+"""The minimum number of operations that justifies a thread."""
 
 
 def decide(columns: ToldColumns, kind: str) -> list[Answer]:
-    """The answer for each object.
+    """Return the monitor's result for each object.
 
     Raises:
-        Contradiction: the algorithm found an order that an object does not follow.
+        Contradiction: The monitor produced an order that failed validation.
     """
     count = min(len(columns.deed) // LONG, len(columns.keys), os.cpu_count() or 1)
     if not count:
         return _share(columns, kind, 1, 0)
-    from multiprocessing.pool import ThreadPool  # noqa: PLC0415  # slow to import; nobody waits for its threads at the end
+    from multiprocessing.pool import ThreadPool  # noqa: PLC0415  # slow to import; its threads do not block exit
 
     with ThreadPool(count) as pool:
         shares = pool.map(partial(_share, columns, kind, count), range(count))
@@ -34,7 +34,7 @@ def decide(columns: ToldColumns, kind: str) -> list[Answer]:
 
 
 def _share(columns: ToldColumns, kind: str, count: int, which: int) -> list[Answer]:
-    """The answers for one of every so many objects."""
+    """Return the results for the objects whose index is `which` modulo `count`."""
     assert native.core is not None
     rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == which)
     answers: list[Any] = native.core.decide_directly(
@@ -46,7 +46,7 @@ def _share(columns: ToldColumns, kind: str, count: int, which: int) -> list[Answ
         (*columns.lists, columns.values, columns.size),
     )
     if None in answers:
-        raise Contradiction(f"an order of {kind} was found that they do not follow")
+        raise Contradiction(f"the {kind} monitor produced an invalid linearization")
     if count == 1:
         return answers
     return [(None if some is None else rows[some], None if last is None else int(rows[last])) for some, last in answers]

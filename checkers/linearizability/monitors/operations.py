@@ -1,4 +1,4 @@
-"""The operations of one object, as an algorithm gets them, and what it answers."""
+"""The input and output types of a monitor."""
 
 from __future__ import annotations
 
@@ -9,51 +9,52 @@ from typing import Final, NamedTuple
 import msgspec
 
 NEVER: Final = 2**32 - 1
-"""Where a pending operation ends."""
+"""The completion position of a pending operation."""
 
 UNTOLD: Final = 2**32 - 1
-"""In place of an answer that nobody knows."""
+"""The result of a pending operation."""
 
 NULL: Final = 0
-"""The code of null, or of what was there at first."""
+"""The code of null, or of the initial value if the model has one."""
 
 
 class Told(Enum):
-    """How an argument or an answer is told to an algorithm."""
+    """The encoding of an argument or result as integers."""
 
     NOTHING = auto()
-    """Not at all: it says nothing."""
+    """Ignored, because it carries no information."""
     EMPTY = auto()
-    """Not at all, and the search decides where it is not null."""
+    """Must be null; otherwise the history is left to the search."""
     VALUE = auto()
-    """By a code of the value; codes are dense."""
+    """The value's code. Codes are dense."""
     ELEMENT = auto()
-    """Likewise, and it is never null."""
+    """The code of a value that must not be null."""
     ONE = auto()
-    """Not at all, and the search decides where it is neither null nor 1."""
+    """Must be null or 1; otherwise the history is left to the search."""
     RANKED = auto()
-    """Likewise, and `second` has its place in the order of priorities."""
+    """The code of a non-null value, with the rank of its priority in `second`."""
     NUMBER = auto()
-    """As it is: a whole number from 0."""
+    """A non-negative integer, passed unchanged."""
     YES = auto()
-    """As 1 or 0."""
+    """A boolean, as 1 or 0."""
     PAIR = auto()
-    """Two values, the second one in `second`."""
+    """The codes of two values, in `first` and `second`."""
     LIST = auto()
-    """By the number of a list in `lists`."""
+    """The index of a list in `lists`."""
     PART = auto()
-    """By a code of the string, which is put or appended."""
+    """The code of a string that is put or appended."""
     TEXT = auto()
-    """By the number of the list of such parts, of which the string was put together."""
+    """The index of the list of parts that make up a string."""
 
 
 class Deed(NamedTuple):
-    """What can be done to an object.
+    """A kind of operation that a monitor supports.
 
     Attributes:
-        number: what it is called in the native core.
-        argument, answer: how they are told.
-        by_process: whether `second` has the number of the process that does it.
+        number: The kind's code, shared with the Rust core.
+        argument: The encoding of the argument.
+        result: The encoding of the result.
+        by_process: Whether `second` holds the number of the invoking process.
     """
 
     number: int
@@ -63,15 +64,15 @@ class Deed(NamedTuple):
 
 
 class Operations(msgspec.Struct):
-    """The operations of one object, in the order in which they began; one that certainly took no effect is none of them.
+    """The operations on one object, as columns in invocation order. Failed operations are excluded.
 
     Attributes:
-        deed: what was done, by the number of the `Deed`.
-        first, second: what was given to it.
-        answer: what it answered; UNTOLD while pending.
-        began, ended: places in real-time order, from 1 and without gaps; NEVER while pending.
-        lists: the values in each list that is told by its number.
-        size: how much there is room for: permits, elements; 0 where that is not limited.
+        kind: The `OpKind.number` of each operation.
+        first, second: The encoded arguments.
+        result: The encoded result, or UNKNOWN if pending.
+        began, ended: Positions in real-time order, numbered from 1 without gaps. `ended` is NEVER if pending.
+        lists: The value codes of each list that a result refers to by index.
+        size: The object's capacity in permits or elements, or 0 if it is unbounded.
     """
 
     deed: Sequence[int]
@@ -87,17 +88,16 @@ class Operations(msgspec.Struct):
         return len(self.deed)
 
     def is_pending(self, operation: int) -> bool:
-        """Whether nobody knows what became of that one."""
         return self.ended[operation] == NEVER
 
 
 class Linearization(msgspec.Struct, frozen=True):
-    """The numbers of operations in an order that explains every answer; pending ones that took no effect are not in it."""
+    """Operation indices in linearization order. Pending operations that took no effect are omitted."""
 
     operations: Sequence[int]
 
 
 class Core(msgspec.Struct, frozen=True):
-    """The numbers, ascending, of operations whose answers no order explains, whatever the others did and answered."""
+    """Ascending indices of operations whose results have no linearization, whatever the other operations did."""
 
     operations: Sequence[int]

@@ -1,4 +1,4 @@
-"""Who wrote what the operations of a core found: a story that left them out would say that nobody did."""
+"""Extends a core with the writes that it observed, so that its explanation does not call those values unwritten."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .telling import ToldColumns
 
 
 def with_origins(columns: ToldColumns, deeds: Iterable[Deed], rows: Integers, core: Iterable[int]) -> list[int]:
-    """The core, a writer among these rows for each value that it found, and likewise for what those found."""
+    """Return the core plus, transitively, one writer from `rows` for each value that it observed."""
     by_number = {deed.number: deed for deed in deeds}
     pairs = [number for number, deed in by_number.items() if deed.argument is Told.PAIR]
     is_pair = np.isin(columns.deed[rows], pairs)
@@ -34,14 +34,14 @@ def with_origins(columns: ToldColumns, deeds: Iterable[Deed], rows: Integers, co
 
 
 def with_elements(columns: ToldColumns, rows: Integers, core: list[int]) -> list[int]:
-    """The core of a container, all else that was done to its elements, and the takes whose answers got lost."""
+    """Return a container's core plus all other operations on its elements and all pending takes."""
     elements = np.setdiff1d(np.concatenate((columns.first[core], columns.answer[core])), [NULL])
     is_lost = (columns.ended[rows] < 0) & (columns.deed[rows] == TAKE)
     return [*core, *rows[is_lost | np.isin(columns.first[rows], elements) | np.isin(columns.answer[rows], elements)]]
 
 
 def _silent(deeds: Iterable[Deed]) -> list[int]:
-    """Those that are only acknowledged, and so do nothing but write."""
+    """Return the codes of the operation kinds that have no result, and therefore only write."""
     return [deed.number for deed in deeds if deed.answer is Told.NOTHING]
 
 
@@ -55,7 +55,7 @@ def _found(columns: ToldColumns, deed: Deed, each: int) -> Iterable[int]:
 
 
 def _nearest(columns: ToldColumns, writers: Integers, reader: int) -> int:
-    """The last one that began in time, and did not fail if there is such a one; else the first."""
+    """Return the last writer invoked in time for `reader`, preferring one that did not fail; else the first writer."""
     if len(writers) == 1:
         return int(writers[0])
     in_time = writers[columns.began[writers] < max(columns.ended[reader], columns.began[reader])]

@@ -1,4 +1,4 @@
-"""Strings that were put together, taken apart again."""
+"""Splits strings that were built by appending back into their parts."""
 
 from __future__ import annotations
 
@@ -12,21 +12,22 @@ from .lists import Integers, Lists
 
 
 def split_texts(values: Sequence[Value], parts: Integers, texts: Integers) -> Lists | None:
-    """The parts of each text, all told by their places among the values; a text that is not made of them is its own.
+    """Return the parts of each text as indices into `values`. A text that cannot be split is its own single part.
 
-    None where something is no string, and where a part is empty or begins with another one, so that nobody can tell.
+    Returns None if a value is not a string, or if the split is ambiguous because a part is empty or a prefix of
+    another.
     """
     if native.core is not None:
         try:
             found = native.core.split_texts(tuple(values), parts, texts)
-        except UnicodeEncodeError:  # half a character, which Python alone takes for a string
+        except UnicodeEncodeError:  # a lone surrogate, which Rust strings cannot hold
             return split_texts_twin(values, parts, texts)
         return None if found is None else Lists(*found)
     return split_texts_twin(values, parts, texts)
 
 
 def split_texts_twin(values: Sequence[Value], parts: Integers, texts: Integers) -> Lists | None:
-    """The same, and its definition."""
+    """Split texts in Python. This is the fallback and reference implementation of `split_texts`."""
     if not all(isinstance(values[code], str) for code in (*parts.tolist(), *texts.tolist())):
         return None
     codes = {str(values[code]): code for code in parts.tolist()}

@@ -1,9 +1,15 @@
-"""Permits, of which there are a few: `take` answers whether it got one, `give` whether there was one to give back.
+"""Linearizability monitor for semaphores: `take` acquires a permit, `give` releases one, and both return success.
 
-One permit is a lock, or an element that a set has or has not: `look` answers whether.
+With one permit the object is a lock, or one element of a set, and `look` returns whether the permit is taken.
 
-Whoever changes something does so when it must: when it ends, or when somebody ends who needs it. Then the one that ends first
-goes first; those that never heard their answer are the last.
+Greedy algorithm: a change takes effect as late as possible, either at its completion or when a completing operation
+needs it. In the second case the open operation that completes first is chosen, and pending ones last.
+
+With several permits, the choice of holders that explains a rejected take is a guess. If it leads to a conflict, the
+algorithm runs again without the rejected operations, and leaves the history undecided if that run succeeds.
+
+Cost: nearly linear time. The greedy pass takes O(n log k) for n operations, k of them concurrent. A refutation needs a
+few passes.
 """
 
 from __future__ import annotations
@@ -16,8 +22,8 @@ from .events import events
 from .operations import NEVER, Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
-METHOD: Final = "who changed something, and when"
-RULE: Final = "no more are let in at a time than there is room for, and nobody is refused while there is room"
+METHOD: Final = "ordering the state changes"
+RULE: Final = "the capacity must never be exceeded, and no request may be rejected while there is capacity"
 ADDS_UP: Final = True
 TAKE, GIVE, LOOK = range(3)
 DEEDS: Final = {
@@ -30,18 +36,13 @@ Known = Callable[[int], bool]
 
 
 class NobodyLeft(NamedTuple):
-    """Nobody was left who could do this, and it was needed when that operation ended."""
+    """A dead end: when operation `at` completed, it needed an open operation of this kind and none was left."""
 
     deed: int
     at: int
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In time linear in the operations, and logarithmic in those at once; a few times that where there is no order.
-
-    With several permits, it is a guess who took the others when somebody got none. If that goes wrong, such answers do not
-    count, and it is left open where the others have an order.
-    """
     found = _Permits(operations, looks=True)
     stuck = found.run(NEVER, lambda _: True)
     if stuck is None:
@@ -54,7 +55,7 @@ def decide(operations: Operations) -> Linearization | Core | None:
 
 
 def _core(operations: Operations, stuck: NobodyLeft) -> Core:
-    """All who could have done it, and of the others a few that came last."""
+    """Return a core: all operations of the missing kind, plus enough of the most recent others."""
     end = operations.ended[stuck.at]
     begun = [each for each in range(len(operations)) if operations.began[each] < end]
     last = 1
@@ -68,17 +69,17 @@ def _core(operations: Operations, stuck: NobodyLeft) -> Core:
 
 
 class _Permits:
-    """An operation has rank 2k + 1 if it is change k, and else 2k for the changes before it."""
+    """The state of one greedy pass. Change k has rank 2k + 1, and any other operation after k changes has rank 2k."""
 
     def __init__(self, operations: Operations, *, looks: bool) -> None:
-        self.operations, self.looks = operations, looks  # whether it counts that all were taken, or none
+        self.operations, self.looks = operations, looks  # whether to check reads and rejections
         self.taken = self.changes = 0
-        self.waiting: tuple[list[tuple[int, int]], ...] = ([], [])  # who may yet take and who may give
-        self.past = {0: (0, 0), operations.size: (0, 0)}  # where so many were taken last, and the changes before
+        self.waiting: tuple[list[tuple[int, int]], ...] = ([], [])  # the open takes and gives, by completion
+        self.past = {0: (0, 0), operations.size: (0, 0)}  # for empty and full: (last position, changes so far)
         self.rank: dict[int, int] = {}
 
     def run(self, until: int, is_known: Known) -> NobodyLeft | None:
-        """Everything that began or ended up to a place, as if nobody had heard an answer who is not known."""
+        """Process the events up to position `until`. Operations that are not `is_known` are treated as pending."""
         for place, each, is_end in events(self.operations):
             if place > until:
                 break
@@ -91,13 +92,12 @@ class _Permits:
         return None
 
     def begin(self, each: int, *, is_known: bool) -> None:
-        """It may take effect from now on."""
         deed = self.operations.deed[each]
         if deed != LOOK and (not is_known or self.operations.answer[each]):
             heappush(self.waiting[deed], (self.operations.ended[each] if is_known else NEVER, each))
 
     def end(self, each: int, place: int) -> int | None:
-        """Lets it take effect, with others where it needs them; or says what nobody is left to do."""
+        """Apply a completing operation and any changes that it needs. Return the missing kind if that fails."""
         deed, has_changed = self.operations.deed[each], bool(self.operations.answer[each])
         if deed == LOOK or not has_changed:
             return self.look(each, self.operations.size if (deed == TAKE) != has_changed else 0, place)
@@ -108,7 +108,7 @@ class _Permits:
         return self.change(deed, place) if missing is None else missing
 
     def look(self, each: int, seen: int, place: int) -> int | None:
-        """Somebody saw that all were taken, or that none were."""
+        """Place an operation that observed `seen` permits taken, which is all or none."""
         latest, changes = self.past[seen]
         if not self.looks:
             return None
@@ -122,7 +122,7 @@ class _Permits:
         return None
 
     def change(self, deed: int, place: int) -> int | None:
-        """One more is taken, or given back; or nobody is left to do so."""
+        """Apply the next open operation of this kind. Return the kind if there is none."""
         if not self.waiting[deed]:
             return deed
         if self.taken in self.past:

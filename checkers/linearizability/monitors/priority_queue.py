@@ -1,7 +1,11 @@
-"""A priority queue: the element of the lowest rank comes out first, and any of several such.
+"""Linearizability monitor for a priority queue, which returns any element of the lowest rank.
 
-So one can only be seen where none of a lower rank is certainly there. The order begins with those of the highest rank: what they
-leave free lies between the moments at which they were seen.
+An element can be observed only at a moment when no element of lower rank is certainly present. The order is built from
+the highest rank down: each rank fits between the moments at which higher ranks were observed.
+
+Precondition: each element is added at most once.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -14,12 +18,11 @@ from .containers import ADD, Clash, Contents, Discipline, Element, Free, Nested,
 from .operations import Core, Deed, Linearization, Operations, Told
 from .queue import DEEDS as OF_QUEUES
 
-METHOD: Final = "which elements were there when others came out"
+METHOD: Final = "the lifetimes and priorities of elements"
 DEEDS: Final = {**OF_QUEUES, "add": Deed(ADD, Told.RANKED)}
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In nearly linear time."""
     return containers.decide(Discipline(_order, _due, containers.of_one), operations)
 
 
@@ -38,13 +41,13 @@ def _order(contents: Contents) -> list[int]:
 
 
 def _by_rank(contents: Contents) -> list[list[Element]]:
-    """The elements of each rank, those of the lowest one first."""
+    """Return the elements grouped by rank, lowest first."""
     by_rank = sorted(contents.elements, key=lambda element: element.rank)
     return [list(same) for _, same in groupby(by_rank, key=lambda element: element.rank)]
 
 
 def _free_moments(contents: Contents, free: Free, ranks: list[list[Element]]) -> dict[int, int]:
-    """For each operation that saw an element: the first moment at which none of a lower rank is in the way."""
+    """Map each observing operation to the first moment in its window when no lower rank is certainly present."""
     moments = {}
     for number, rank in enumerate(ranks):
         for element in rank:
@@ -58,7 +61,7 @@ def _free_moments(contents: Contents, free: Free, ranks: list[list[Element]]) ->
 
 
 def _due(contents: Contents) -> list[int]:
-    """What has a higher rank must not be seen before it has gone."""
+    """Return each element's deadline: it must be removed before an element of higher rank is observed."""
     soonest, due = Soonest(contents), dict[int, int]()
     for rank in reversed(_by_rank(contents)):
         for element in rank:

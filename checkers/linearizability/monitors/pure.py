@@ -1,4 +1,4 @@
-"""What the native core does with a whole history: object by object, to the algorithm and back."""
+"""The Python fallback for running a monitor on each object of a history."""
 
 from __future__ import annotations
 
@@ -10,12 +10,15 @@ from .operations import NEVER, UNTOLD, Core, Linearization, Operations
 from .telling import ToldColumns
 
 Answer: TypeAlias = tuple[Sequence[int] | None, int | None]
-"""For an object: its operations in order, and None; a core, and the operation that ended with the first impossible event; or
-twice None, where the algorithm leaves it open. Operations by their place in the columns."""
+"""A monitor's result for one object, with operations as row indices.
+
+It is `(order, None)` if upheld and `(None, None)` if undecided. If refuted it is `(core, row)`, where the completion of
+`row` is the first impossible event.
+"""
 
 
 def decide(columns: ToldColumns, algorithm: ModuleType) -> list[Answer]:
-    """The answer for each object."""
+    """Return the monitor's result for each object."""
     rows: list[list[int]] = [[] for _ in columns.keys]
     for row, number in enumerate(columns.object.tolist()):
         rows[number].append(row)
@@ -33,10 +36,11 @@ def _answer(history: _History, rows: Sequence[int], algorithm: ModuleType) -> An
 
 
 def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleType, core: Sequence[int]) -> Answer:
-    """Bisects: what has an order has one up to every event. `core` is known to have none in the whole.
+    """Find the first impossible event by bisection, given a `core` of the whole history.
 
-    Mostly the event is the last end of the core, so that and the one before it are tried first. It is a later one where an
-    operation that was still open could have explained the core.
+    Bisection works because every prefix of a linearizable history is linearizable. The event is usually the core's last
+    completion, so that one and its predecessor are tried first. It is later if an operation that was still open could
+    have explained the core.
     """
     ends = sorted((row for row in rows if history.ended[row] >= 0), key=history.ended.__getitem__)
     known = max(history.ended[row] for row in core)
@@ -64,7 +68,7 @@ class _History:
         self.values, self.lists, self.size = columns.values, columns.lists, columns.size
 
     def until(self, place: int | None, rows: Sequence[int]) -> tuple[Operations, list[int]]:
-        """What was known of these rows at a place, and the row of each operation."""
+        """Return the prefix of `rows` up to position `place` as operations, and the row of each operation."""
 
         def has_ended(row: int) -> bool:
             return self.ended[row] >= 0 and (place is None or self.ended[row] <= place)
@@ -93,14 +97,14 @@ class _History:
 
 
 class _Codes:
-    """Codes of values and numbers of lists that are dense for one object."""
+    """Renumbers value codes and list indices so that they are dense within one object."""
 
     def __init__(self, history: _History) -> None:
         self._history, self._values, self._numbers = history, {0: 0}, dict[int, int]()
         self.lists: list[list[int]] = []
 
     def told(self, value: int) -> int:
-        """The number itself, or that of a value or list."""
+        """Return the dense code of a value or list, or the decoded number if `value` is negative."""
         if value < 0:
             return -1 - value
         if value < self._history.values:

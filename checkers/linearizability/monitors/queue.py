@@ -1,8 +1,12 @@
-"""First in, first out.
+"""Linearizability monitor for a FIFO queue.
 
-Two elements contradict each other if one had certainly come before the other, and the other was certainly in front before it.
-Where no two do, there is an order. Whatever shows an element finds it in front, so between its first and its last showing no
-other one can be there; all that others show then happened before that, or after.
+Two elements conflict if one was certainly enqueued first but the other was certainly at the front first. The history is
+linearizable if no two elements conflict and every empty result fits. An element stays at the front from its first
+observation to its last, so observations of other elements must fall before or after that interval.
+
+Precondition: each element is added at most once.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -25,7 +29,7 @@ from .containers import (
 )
 from .operations import Core, Deed, Linearization, Operations, Told
 
-METHOD: Final = "the order in which elements came and went"
+METHOD: Final = "the order of insertions and removals"
 DEEDS: Final = {
     "add": Deed(ADD, Told.ELEMENT),
     "take": Deed(TAKE, answer=Told.VALUE),
@@ -34,7 +38,6 @@ DEEDS: Final = {
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In nearly linear time."""
     return containers.decide(Discipline(_order, _due, containers.of_one), operations)
 
 
@@ -51,10 +54,10 @@ def _order(contents: Contents) -> list[int]:
 
 
 def _holders(contents: Contents) -> dict[int, Element]:
-    """The element that is in front before and after each moment.
+    """Map each moment to the element that is certainly at the front both before and after it.
 
     Raises:
-        Clash: two would have to be so at once.
+        Conflict: Two elements would have to be at the front at once.
     """
     begins = {element.seen: element for element in contents.elements if element.seen < element.taken.first}
     holders: dict[int, Element] = {}
@@ -71,9 +74,9 @@ def _holders(contents: Contents) -> dict[int, Element]:
 
 
 def _front(element: Element, holders: dict[int, Element]) -> Window:
-    """When an element is in front, in half moments.
+    """Return the window in which an element is at the front, in half moments.
 
-    What is there for longer stands between the moments at which that began and ended.
+    An element that stays at the front across several moments gets the half moment after its first observation.
     """
     shown, gone = element.seen, element.taken.first
     if shown < gone:
@@ -83,13 +86,13 @@ def _front(element: Element, holders: dict[int, Element]) -> Window:
 
 
 def _clash(first: Element, second: Element, holders: dict[int, Element]) -> Clash:
-    """Two that contradict each other, and what was in front when the second one was seen."""
+    """Return the conflict of two elements, including the element at the front when `second` was observed."""
     return Clash.between(first, second, *([holders[second.seen]] if second.seen in holders else []))
 
 
 def _told(contents: Contents, vain: Vain, row: list[Element]) -> list[int]:
-    """The operations in order, where their elements come in this one."""
-    back = front = 0  # the latest steps
+    """Return the linearization in which the elements pass through the queue in the order of `row`."""
+    back = front = 0  # the latest step at each end of the queue
     adds, shows = [], []
     for element in sorted(row, key=lambda element: vain.part(element.taken.first)):
         part = vain.part(element.taken.first)
@@ -102,7 +105,7 @@ def _told(contents: Contents, vain: Vain, row: list[Element]) -> list[int]:
 
 
 def _due(contents: Contents) -> list[int]:
-    """What came later must not be seen before it has gone, nor must anything else once it was in front."""
+    """Return each element's deadline: before a later element is observed, or any other after it reached the front."""
     later, others = Soonest(contents), Soonest(contents)
     for element in contents.elements:
         later.note(element.added.first, element.seen)

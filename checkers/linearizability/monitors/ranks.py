@@ -1,4 +1,4 @@
-"""Operations that say at which place they came: versions, offsets, tickets. Whatever has one rank may stand in any order."""
+"""Orders operations by a rank, such as a version, offset or ticket. Operations of equal rank commute."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from .operations import Operations
 
 
 class Reversed(NamedTuple):
-    """Two operations that stand the wrong way round: the first has the higher rank, and ended before the second began."""
+    """A violation of real-time order: `first` has the higher rank but completed before `second` began."""
 
     first: int
     second: int
 
 
 def by_rank(operations: Operations, rank: Mapping[int, int]) -> list[int] | Reversed:
-    """An order by rank and then by beginning, or why there is none; an operation without a rank took no effect."""
+    """Return the operations by rank, then by invocation, or an inversion. Operations without a rank took no effect."""
     order = sorted(sorted(rank), key=rank.__getitem__)
-    latest = -1  # of lower ranks, the operation that began last
+    latest = -1  # the last-invoked operation of any lower rank
     for _, group in groupby(order, key=rank.__getitem__):
         same = list(group)
         first = min(same, key=operations.ended.__getitem__)

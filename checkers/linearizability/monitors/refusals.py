@@ -1,4 +1,9 @@
-"""Where a `cas` that was refused fits into an order of the others: the cell held something else than it expected."""
+"""Inserts failed compare-and-set operations into a linearization of a register's other operations.
+
+A failed `cas` needs a gap in the order at which the register does not hold the expected value. If the register holds
+that value throughout the operation, another write must fill the gap: an unobserved pending write, or a write that can
+be moved there. This is a heuristic, so the history is left undecided if it fails.
+"""
 
 from __future__ import annotations
 
@@ -10,20 +15,16 @@ from .cell import CAS, WRITE, found, left
 from .operations import NULL, Operations
 
 TIMES: Final = 8
-"""So often the order of the others is changed."""
+"""The maximum number of orders of the other operations to try."""
 
 
 def refused(operations: Operations) -> list[int]:
-    """Every `cas` that was refused, in the order in which they began."""
+    """Return every `cas` that returned false, in invocation order."""
     return [each for each in range(len(operations)) if operations.deed[each] == CAS and not operations.answer[each]]
 
 
 def placed(operations: Operations, others: Arrangement) -> list[int] | None:
-    """An order with all that were refused; None where one fits nowhere.
-
-    Where the cell held what was expected for as long as somebody waited who was refused, another value was there in between: that of
-    a write that nobody answered or saw, or one that can be moved there.
-    """
+    """Return a linearization of `others` and all failed `cas` operations, or None if one of them does not fit."""
     for _ in range(TIMES):
         order, stuck = _placed_in(operations, others.order())
         if order is not None:
@@ -34,7 +35,7 @@ def placed(operations: Operations, others: Arrangement) -> list[int] | None:
 
 
 def _placed_in(operations: Operations, order: Sequence[int]) -> tuple[list[int] | None, list[int]]:
-    """This order with all that were refused, each as early as can be; or those that fit nowhere."""
+    """Insert each failed `cas` as early as possible. Return the new order, or None and those that do not fit."""
     gaps, gap, least = _Gaps(operations, order), dict[int, int](), 0
     unexplained: dict[int, list[int]] = {}
     stuck = list[int]()
@@ -66,7 +67,7 @@ def _placed_in(operations: Operations, order: Sequence[int]) -> tuple[list[int] 
 
 
 def _unseen(operations: Operations, order: Sequence[int], mine: Sequence[int]) -> list[int]:
-    """The pending writes that are not in the order and leave what no refused operation expected, in the order of their beginnings."""
+    """Return the pending writes outside `order` whose value no failed `cas` expected, in invocation order."""
     seen, expected = set(order), {operations.first[each] for each in mine}
     return [
         each
@@ -81,7 +82,7 @@ def _unseen(operations: Operations, order: Sequence[int], mine: Sequence[int]) -
 def _replaced(
     operations: Operations, unexplained: Mapping[int, Sequence[int]], unseen: Sequence[int]
 ) -> dict[int, int] | None:
-    """For each of these gaps a write that took effect there, before the refused operations that need it; None if they are too few."""
+    """Assign to each gap a pending write that can precede its failed `cas` operations; None if there are too few."""
     latest = {gap: min(operations.ended[each] for each in refused) for gap, refused in unexplained.items()}
     first = sorted(latest, key=lambda gap: (latest[gap], gap))
     if len(unseen) < len(first) or any(
@@ -92,13 +93,13 @@ def _replaced(
 
 
 class _Gaps:
-    """The gaps of an order: one before each operation, and one behind all.
+    """The gaps of an order: one before each operation and one at the end.
 
     Attributes:
-        held: what the cell holds there.
-        change: the next gap where it holds something else, behind all where there is none.
-        earliest: by place in real time: the first gap behind all that had ended by then.
-        latest: likewise the last gap before all that began later.
+        held: The register's value in each gap.
+        change: For each gap, the next gap with a different value, or one past the last gap.
+        earliest: For each real-time position, the first gap after all operations that had completed by then.
+        latest: For each real-time position, the last gap before all operations that began later.
     """
 
     def __init__(self, operations: Operations, order: Sequence[int]) -> None:
@@ -119,10 +120,10 @@ class _Gaps:
             self.change[at] = self.change[at + 1] if self.held[at] == self.held[at + 1] else at + 1
 
     def last_like(self, since: int) -> int:
-        """The last gap that holds the same as this one; behind all where something must find it there."""
+        """Return the last gap before the value at `since` changes; past the end if the next write needs that value."""
         gap = self.change[since] - 1
         return gap if gap == self.end or found(self.operations, self.order[gap]) is None else self.end + 1
 
     def first_without(self, value: int, since: int) -> int:
-        """The first gap from this one on where the cell does not hold that."""
+        """Return the first gap from `since` on in which the register does not hold `value`."""
         return self.change[since] if self.held[since] == value else since

@@ -1,4 +1,11 @@
-"""A register: who was seen by whom, in which order that can have been, and where refusals fit in."""
+"""Linearizability monitor for a register with read, write, swap and compare-and-set.
+
+Matches reads with writes and orders them (`unique_writes`, or `duplicate_writes` if values repeat), then inserts the
+failed compare-and-set operations (`failed_cas`). Leaves the history undecided if the matching is too ambiguous, or if a
+failed `cas` fits only into a different order.
+
+Cost: nearly linear time if written values are unique.
+"""
 
 from __future__ import annotations
 
@@ -21,10 +28,6 @@ DEEDS: Final = {
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In nearly linear time, unless values are written again.
-
-    None where it is doubtful who was seen, or a `cas` was refused that only another order explains.
-    """
     absurd = next((each for each in range(len(operations)) if is_absurd(operations, each)), None)
     if absurd is not None:
         return Core([absurd])

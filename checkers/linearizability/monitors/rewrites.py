@@ -1,7 +1,11 @@
-"""A cell to which some values are written again: whom a reader saw, as far as the times tell.
+"""Linearizability of a register to which the same value is written more than once.
 
-Nobody sees what began to be written later, nor what was certainly replaced before. Where that leaves several writers, all ways
-are tried if they are few; else one of them, and then an order counts, and a core does not.
+Uses real-time order to find the writes that each read can have observed: none that began after the read, and none that
+was certainly overwritten before it. Each matching of reads with writes is then checked with `unique_writes`. If there
+are more than `MATCHINGS_MAX` matchings, only the most likely one is tried. A linearization is then still valid, but a
+refutation is discarded.
+
+Cost: nearly linear time for each matching.
 """
 
 from __future__ import annotations
@@ -20,11 +24,10 @@ from .refusals import placed
 from .written_once import Impossible, UniqueWrites
 
 WAYS: Final = 64
-"""So many ways are tried."""
+"""The maximum number of matchings to try."""
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In nearly linear time, as often as there are ways."""
     writers = _Writers(operations)
     seen = {
         each: list(islice(writers.seen_by(each, value), WAYS + 1))
@@ -44,14 +47,14 @@ def decide(operations: Operations) -> Linearization | Core | None:
 
 
 def _ways(seen: Mapping[int, Sequence[int]], nobody: int) -> Iterator[dict[int, int]]:
-    """For each operation the value that it found, in every way that there is; the first operation changes most often."""
+    """Yield every assignment of an observed value to each operation. The first operation varies fastest."""
     numbers = list(seen)[::-1]
     for values in product(*(seen[each] or [nobody] for each in numbers)):
         yield dict(zip(numbers, values, strict=True))
 
 
 class _Writers:
-    """Who wrote what. Apart each write has a value of its own, which is its number and one more."""
+    """An index of writes by value. To make values unique, write i is relabeled to write the value i + 1."""
 
     def __init__(self, operations: Operations) -> None:
         self.operations = operations
@@ -62,7 +65,7 @@ class _Writers:
         self.unheard = self._by_value(each for each in numbers if operations.is_pending(each))
         completed = sorted(
             (operations.ended[each], each) for writers in self.completed.values() for each in writers
-        )  # by their ends
+        )  # by completion
         self.ends = [ended for ended, _ in completed]
         self.latest = list(accumulate((each for _, each in completed), max))
 
@@ -75,12 +78,12 @@ class _Writers:
         return writers
 
     def last(self, each: int) -> int | None:
-        """The write that began last of those that had ended when an operation began."""
+        """Return the last-invoked write among those that completed before this operation began."""
         before = bisect(self.ends, self.operations.began[each])
         return self.latest[before - 1] if before else None
 
     def seen_by(self, each: int, value: int) -> Iterator[int]:
-        """The writers of this value whom an operation may have seen, by the values that they have apart, the likeliest first."""
+        """Yield the relabeled values of the writes of `value` that an operation can have observed, most likely first."""
         began, ended, last = self.operations.began, self.operations.ended, self.last(each)
         since = 0 if last is None else began[last]
         for writer in reversed(self.completed.get(value, ())):
@@ -93,7 +96,7 @@ class _Writers:
                 yield writer + 1
 
     def apart(self, way: Mapping[int, int]) -> Operations:
-        """As if each write had a value of its own, where operations have found theirs in this way."""
+        """Return the operations with unique written values, and with observed values taken from `matching`."""
         told = self.operations
         first, second, answer = list(told.first), list(told.second), list(told.answer)
         for each, deed in enumerate(told.deed):
@@ -106,7 +109,7 @@ class _Writers:
         return replace(told, first=first, second=second, answer=answer)
 
     def proof(self, core: Iterable[int]) -> set[int]:
-        """These operations, and what says whom they did not see; all there are, where some replaced what they found."""
+        """Return the core plus the writes that rule out other matchings; everything if there is a `cas` or `swap`."""
         if {CAS, SWAP} & set(self.operations.deed):
             return set(range(len(self.operations)))
         proof = set(core)

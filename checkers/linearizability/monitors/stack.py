@@ -1,8 +1,12 @@
-"""Last in, first out.
+"""Linearizability monitor for a LIFO stack.
 
-An element can be below all others if it came and went at moments at which none of them is certainly inside, and if wherever
-somebody saw it, it was alone. What is left without it lies between the moments at which that happened. So elements are left out
-from the bottom to the top, and those contradict each other of which none can be at the bottom.
+An element can be at the bottom if it can be pushed and popped at moments when no other element is certainly present,
+and is alone whenever it is observed. The other elements must then fit between those moments. The algorithm removes
+elements from the bottom up. If none of the remaining elements can be at the bottom, they conflict.
+
+Precondition: each element is added at most once.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -18,7 +22,6 @@ __all__ = ["DEEDS", "METHOD", "decide"]
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    """In nearly linear time."""
     return containers.decide(Discipline(_order, _due, _because), operations)
 
 
@@ -31,14 +34,14 @@ def _order(contents: Contents) -> list[int]:
         for moment in nested.place(elements[each], _row(contents, each, pile)):
             nested.mark(moment)
     for element in elements:
-        if element.added.last >= element.taken.first:  # it comes, is seen and goes at one moment, in nobody's way
+        if element.added.last >= element.taken.first:  # all its operations fit into one moment
             operations = [element.adder, *(show for show, _ in contents.shows(element))]
             nested.place(element, [(element.taken.first, each) for each in operations])
     return nested.order()
 
 
 def _row(contents: Contents, each: int, pile: Pile) -> list[tuple[int, int]]:
-    """The operations on an element as they follow each other, with moments at which each can take effect."""
+    """Return (moment, operation) for each operation on an element, in order."""
     element = contents.elements[each]
     looks = sorted(element.looks, key=lambda look: (pile.moments[look], look))
     row = [element.adder, *looks, *([] if element.taker is None else [element.taker])]
@@ -46,7 +49,7 @@ def _row(contents: Contents, each: int, pile: Pile) -> list[tuple[int, int]]:
 
 
 def _due(contents: Contents) -> list[int]:
-    """What is on top of others must have gone before one of them is seen; at best it was there when that happens last."""
+    """Return each element's latest possible deadline: it must be popped before an element below it is observed."""
     sights = _Sights(contents)
     return [
         min(max(moments, default=0) for moments in sights.after(element)) if element.taker is None else 0
@@ -55,24 +58,24 @@ def _due(contents: Contents) -> list[int]:
 
 
 def _because(contents: Contents, dues: Sequence[tuple[int, int]]) -> list[int]:
-    """All that is seen again, wherever those elements may have come."""
+    """Return the observations that set the deadlines in `dues`, for every moment at which a push can have happened."""
     sights, ends = _Sights(contents), contents.moments.ends
     found = (moment for _, each in dues for moments in sights.after(contents.elements[each]) for moment in moments)
     return [ends[moment] for moment in found if moment < len(ends)]
 
 
 class _Sights:
-    """For each moment the one by which something below whatever comes then is taken, or seen; or by which nothing is found."""
+    """For an element pushed at each moment, the deadline set by a pop or peek below it, or by an empty result."""
 
     def __init__(self, contents: Contents) -> None:
         self._contents = contents
         self._taken, self._seen = (self._next(looks=looks) for looks in (False, True))
 
     def after(self, element: Element) -> Iterator[list[int]]:
-        """For each time at which an element was on top, and each moment at which that may have been: when another one is seen."""
+        """Yield, for the push and each peek of `element`, the deadline that each moment of its window would imply."""
         yield self._seen[element.added.first : element.added.last + 1]
         looks = [window for _, window in self._contents.shows(element)]
-        for first, last in looks:  # before the last one, it may be seen itself
+        for first, last in looks:  # before its last peek, a peek may return the element itself
             moments = range(first, last + 1)
             yield [(self._taken if moment < looks[-1].first else self._seen)[moment] for moment in moments]
 

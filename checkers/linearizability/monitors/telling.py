@@ -1,4 +1,4 @@
-"""From the columns of a history to those that algorithms read. No object is made for an operation."""
+"""Encodes a history's columns as integer columns for the monitors, without creating an object per operation."""
 
 from __future__ import annotations
 
@@ -20,12 +20,13 @@ from .values import Unfit, ValueCodes, unfit
 
 
 class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
-    """All operations of a history, in the order in which they began, those that failed among them.
+    """All operations of a history, including failed ones, as integer columns in invocation order.
 
-    `object` is the number of an object; those that have operations that may have taken effect come first, in the order in
-    which these began. What was given and answered is told in
-    one number each: a value by its code, of which 0 is null; a list by its place among the lists, behind the codes of
-    values; n, where a number stands for itself, as -1 - n. Where an operation ended that nobody completed there stands -1.
+    `object` is the index of each operation's object. Objects with an operation that may have taken effect come first,
+    in order of their first such invocation. `ended` is -1 for a pending operation.
+
+    Each argument and result is one integer. A value is its code (0 for null), a list is `values` plus its index in
+    `lists`, and a plain number n is -1 - n.
     """
 
     object: Narrow
@@ -41,16 +42,16 @@ class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
     values: int
     lists: Lists
     size: int
-    """How much an object has room for; 0 where that is not limited."""
+    """The capacity of each object, or 0 if it is unbounded."""
     tells: npt.NDArray[np.bool_]
-    """Whose answers could have been others."""
+    """Whether each operation returned a result that carries information."""
 
 
 def columns_of(history: History, model: Model[Any], acts: ActsAs, deeds: Mapping[str, Deed]) -> ToldColumns:
-    """The columns of this history, if the algorithm can read it.
+    """Encode a history for a monitor.
 
     Raises:
-        Unfit: it cannot.
+        NotEncodable: The monitor does not support this history.
     """
     return _Telling(history, model, acts, deeds).columns()
 
@@ -62,7 +63,7 @@ class _Telling:
         self.kind = np.where(ends == ABSENT, CODES[Kind.INFO], self.events.kind[ends])
         self.is_ok = self.kind == CODES[Kind.OK]
         if np.any((self.kind == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
-            raise Unfit  # a crash cut it off
+            raise Unfit  # a crash bounds when this operation can take effect
         self.action = self.events.action[begins]
         self.argument = self.events.value[begins].astype(np.int32, copy=False)
         self.result = self.events.value[ends].astype(np.int32, copy=False)
@@ -76,7 +77,6 @@ class _Telling:
         return deeds[word]
 
     def columns(self) -> ToldColumns:
-        """Everything, deed by deed."""
         count = len(self.pairing)
         first, second, answer = (np.zeros(count, dtype=np.int32) for _ in range(3))
         number, tells = np.zeros(count, dtype=np.uint8), np.zeros(count, dtype=np.bool_)
@@ -106,7 +106,7 @@ class _Telling:
         )
 
     def _give(self, deed: Deed, rows: Integers, first: Narrow, second: Narrow) -> None:
-        """Fill in what these rows were given. A column that nobody writes to takes no memory."""
+        """Encode the arguments of these rows. Unused columns are never written, so they take no memory."""
         argument = self.argument[rows]
         if deed.argument is Told.PAIR:
             first[rows], second[rows] = self.values.pairs(argument)
@@ -118,7 +118,7 @@ class _Telling:
             second[rows] = -1 - self.events.process[self.pairing.invocation[rows]]
 
     def _answered(self, action: str, deed: Deed, rows: Integers) -> Narrow:
-        """What was answered; where an acknowledgement stands for an answer, what that is."""
+        """Encode the results of these rows, replacing a bare acknowledgement with the result that it stands for."""
         result = self.result[rows]
         is_silent = result == ABSENT
         if action not in self.known:
@@ -126,13 +126,13 @@ class _Telling:
         is_silent |= result == self.argument[rows]
         found = np.full(len(rows), _acknowledged(deed.answer, self.known[action]), dtype=np.int32)
         if not is_silent.all():
-            how = Told.EMPTY if deed.answer is Told.NOTHING else deed.answer  # it says nothing, or what nobody answers
+            how = Told.EMPTY if deed.answer is Told.NOTHING else deed.answer  # only null is a valid result then
             found[~is_silent] = self.values.told(how, result[~is_silent])
         return found
 
 
 def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, Narrow]:
-    """The code of each object's key, and the number of each operation's object."""
+    """Return the code of each object's key, and the object index of each operation."""
     if np.all(key == key[:1]):
         return key[:1].astype(np.int64), np.zeros(len(key), dtype=np.int32)
     by_outcome = np.argsort(has_failed, kind="stable")

@@ -1,6 +1,8 @@
-"""Strings that grow at their end: `put` replaces all, `append` adds a part, `get` answers with the whole string.
+"""Linearizability monitor for strings: `put` replaces the string, `append` adds a part and `get` returns it all.
 
-Parts are told from each other where none begins with another one.
+Splits each result into its parts and runs the monitor for lists (`appends`).
+
+Precondition: no part is empty or a prefix of another.
 """
 
 from __future__ import annotations
@@ -11,7 +13,7 @@ from . import appends, chains
 from .operations import Deed, Told
 
 METHOD: Final = appends.METHOD
-RULE: Final = "a get shows the last put and all that was appended since, in one order for everybody"
+RULE: Final = "a get must return the last put and all appends since, and all gets must agree on the order"
 ADDS_UP: Final = True
 DEEDS: Final = {
     "put": Deed(chains.PUT, Told.PART),

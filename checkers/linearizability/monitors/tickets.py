@@ -1,7 +1,9 @@
-"""Tickets: `take` answers the next number and leaves one more, `look` answers it and leaves it; the first is 0.
+"""Linearizability monitor for a fetch-and-increment counter from 0: `take` increments it and `look` reads it.
 
-Ticket k has rank 2k + 1, and whoever saw that it was the next one 2k. Numbers that nobody is known to have taken went to those
-who never heard their answer, the smallest to the earliest.
+The take that returns ticket k has rank 2k + 1, and a read of k has rank 2k. Tickets that no completed take returned are
+assigned to pending takes, the smallest ticket to the earliest take.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -11,14 +13,13 @@ from typing import Final
 from .operations import Core, Deed, Linearization, Operations, Told
 from .ranks import Reversed, by_rank
 
-METHOD: Final = "the numbers that were given out"
-RULE: Final = "each number is given out once, in turn, and a read tells how many were"
+METHOD: Final = "the issued numbers"
+RULE: Final = "each number must be issued once and in order, and a read must return how many were issued"
 TAKE, LOOK = range(2)
 DEEDS: Final = {"take": Deed(TAKE, Told.EMPTY, Told.NUMBER), "look": Deed(LOOK, answer=Told.NUMBER)}
 
 
 def decide(operations: Operations) -> Linearization | Core:
-    """In time linear in the operations."""
     deed, answer = operations.deed, operations.answer
     told = [each for each in range(len(operations)) if not operations.is_pending(each)]
     if not told:
@@ -45,7 +46,7 @@ def decide(operations: Operations) -> Linearization | Core:
 
 
 def _core(operations: Operations, found: Reversed) -> Core:
-    """Of the first one, which ended before the second began, and what had to be taken before it."""
+    """Return the core of an inversion. If its second take is pending, add the earlier operations with high results."""
     first, second = found
     if not operations.is_pending(second):
         return Core([first, second])

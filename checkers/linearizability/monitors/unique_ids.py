@@ -1,4 +1,7 @@
-"""Ids that are given out once: `take` answers a new one. Those that never heard an id may have got none."""
+"""Linearizability monitor for an id generator: each `take` must return a new id. Pending takes are ignored.
+
+Cost: linear time.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +9,11 @@ from typing import Final
 
 from .operations import Core, Deed, Linearization, Operations, Told
 
-METHOD: Final = "the ids that were given out"
+METHOD: Final = "the issued ids"
 DEEDS: Final = {"take": Deed(0, answer=Told.VALUE)}
 
 
 def decide(operations: Operations) -> Linearization | Core:
-    """In time linear in the operations."""
     told = [each for each in range(len(operations)) if not operations.is_pending(each)]
     owner: dict[int, int] = {}
     for each in told:

@@ -1,4 +1,4 @@
-"""Values as algorithms know them: by codes, or as the numbers that they are."""
+"""Encodes arguments and results as integers for the monitors."""
 
 from __future__ import annotations
 
@@ -19,27 +19,27 @@ from .operations import Told
 from .parts import split_texts
 
 NUMBER_MAX: Final = 2**31
-"""Numbers from this one on are left to the search."""
+"""The exclusive upper bound on plain numbers. A history with larger ones is left to the search."""
 
 LISTS: Final = 2**30
-"""Lists are counted from here until it is known how many values there are."""
+"""The provisional offset of list indices, used until the number of value codes is known."""
 
 BATCH: Final = 1 << 12
-"""So many values are looked at in one go, so that they stay in the processor's cache."""
+"""The number of values converted at a time, small enough to stay in the CPU cache."""
 
 NOWHERE: Final = -2
-"""The code of a value that the history does not have."""
+"""The code of a value that does not occur in the history."""
 
 
-class Unfit(Exception):  # it is no error: the search decides instead
-    """Something in the history is not as an algorithm needs it."""
+class Unfit(Exception):  # not an error: the search takes over
+    """Raised if a history contains something that the monitor does not support."""
 
 
 class ValueCodes:
-    """The values of a history, told in one number each.
+    """Encodes each value of a history as one integer.
 
-    A value is told by its code, one more than in the history; but 0 is what was there at first, mostly null. A number that
-    stands for itself is told as -1 - n, and a list by its place in `lists`, behind the codes of all values.
+    A value is encoded as its code in the history plus one, and the initial value (usually null) as 0. A plain number n
+    is encoded as -1 - n, and a list as its index in `lists` plus the number of value codes.
     """
 
     def __init__(self, values: Sequence[Value], start: Value) -> None:
@@ -51,10 +51,10 @@ class ValueCodes:
         self._lists: list[Lists] = []
 
     def told(self, how: Told, codes: Narrow) -> Narrow:
-        """What has these codes in the history; ABSENT is null.
+        """Encode the values that have these codes in the history. ABSENT counts as null.
 
         Raises:
-            Unfit: some of it cannot be told so.
+            NotEncodable: A value does not fit the encoding.
         """
         match how:
             case Told.NOTHING:
@@ -79,10 +79,10 @@ class ValueCodes:
         raise Unfit
 
     def pairs(self, codes: Narrow) -> tuple[Narrow, Narrow]:
-        """The first and the second of each pair.
+        """Encode the first and second item of each pair.
 
         Raises:
-            Unfit: one of them is no pair.
+            NotEncodable: A value is not a pair.
         """
         distinct, place = np.unique(codes, return_inverse=True)
         pairs: Any = self._of(distinct)
@@ -92,25 +92,25 @@ class ValueCodes:
         return first[place], second[place]
 
     def ranks(self, codes: Narrow) -> Narrow:
-        """The places of elements in the order of their priorities, as numbers; those of the same priority share one.
+        """Encode the rank of each element's priority as a plain number. Equal priorities share a rank.
 
         Raises:
-            Unfit: one of them has none.
+            NotEncodable: An element has no priority.
         """
         return self._each(codes, lambda distinct: _ranks(self._of(distinct)))
 
     @property
     def count(self) -> int:
-        """How many codes of values there are."""
+        """The number of value codes."""
         return 1 + len(self._values if self._table is None else self._table.values)
 
     def placed(self, told: Narrow) -> Narrow:
-        """The same array, now with lists behind the codes of all values; when everything is told."""
+        """Move list indices from their provisional offset to `count`, in place. Call this after all encoding."""
         return np.subtract(told, LISTS - self.count, out=told, where=told >= LISTS) if self._lists else told
 
     @property
     def lists(self) -> Lists:
-        """All that were told."""
+        """All lists encoded so far."""
         return joined(self._lists)
 
     def _as_numbers(self, codes: Integers) -> Integers:
@@ -122,7 +122,7 @@ class ValueCodes:
         return np.arange(before, before + lists.size) + LISTS
 
     def _taken_apart(self, codes: Integers) -> Lists:
-        """The parts of these strings; what was there at first has none."""
+        """Split these strings into parts. The initial value has no parts."""
         is_start = self._is_null(codes) if self._start is None else codes == self._first
         found = split_texts(self._values, self._added(), codes[~is_start])
         if found is None:
@@ -132,7 +132,7 @@ class ValueCodes:
         return Lists(np.add(found.elements, 1, out=found.elements), np.append(0, sizes.cumsum()))
 
     def _elements(self, codes: Integers) -> Lists:
-        """The elements of these lists; null has none, unless there was something else at first."""
+        """Return the elements of these lists. Null counts as an empty list if it is the initial value."""
         if native.core is not None and not self._is_null(codes).any():
             found = native.core.element_codes(tuple(self._values), self._added(), codes)
             if found is not None:
@@ -144,11 +144,11 @@ class ValueCodes:
         return Lists(elements, np.cumsum([0, *map(len, lists)], dtype=np.int64))
 
     def _added(self) -> Integers:
-        """What was given to the object, each once."""
+        """Return the distinct codes of the values encoded as VALUE or PART so far."""
         return np.flatnonzero(self._among(*self._given)[:ABSENT])
 
     def _among(self, *codes: Narrow) -> npt.NDArray[np.bool_]:
-        """For each value, and then for ABSENT, whether it is among these."""
+        """Return a mask of the values that occur in `codes`, with an extra last entry for ABSENT."""
         found = np.zeros(len(self._values) + 1, dtype=np.bool_)
         for some in codes:
             found[some] = True
@@ -165,7 +165,7 @@ class ValueCodes:
         return found
 
     def _codes(self, values: Sequence[Value]) -> Narrow:
-        """The codes of values that may stand in others alone."""
+        """Return the codes of values, adding new codes for those that occur only inside other values."""
         if self._table is None:
             self._table = Table()
             self._table.codes(self._values)
@@ -174,7 +174,7 @@ class ValueCodes:
         return self._table.codes(values).astype(np.int32)
 
     def _each(self, codes: Narrow, tell: Callable[[Integers], Integers]) -> Narrow:
-        """What `tell` says of these codes, each of which it is asked for once."""
+        """Map `codes` through `convert`, which receives each distinct code once."""
         is_there = self._among(codes)
         found, distinct = np.zeros(len(is_there), dtype=np.int32), np.flatnonzero(np.roll(is_there, 1)) - 1
         found[distinct] = tell(distinct)
@@ -185,11 +185,7 @@ class ValueCodes:
 
 
 def unfit() -> Any:
-    """Give up.
-
-    Raises:
-        Unfit: always.
-    """
+    """Raise `NotEncodable` from inside an expression."""
     raise Unfit
 
 
@@ -229,7 +225,7 @@ def _yes(values: Sequence[Value]) -> Integers:
 
 
 def place_of(wanted: Value, values: Sequence[object]) -> int:
-    """The code of this value; Python finds 1 where true is looked for, and `same` does not."""
+    """Return the index of `wanted` in `values`, or NOWHERE. Unlike `list.index`, this distinguishes 1 from True."""
     at = -1
     while True:
         try:

@@ -1,7 +1,12 @@
-"""The order of a cell's operations, where each value was written once.
+"""Linearizability of a register whose written values are unique.
 
-So everybody knows whom a read saw; and whoever replaced a value that it names came right behind whoever wrote that. So values
-stand in chains, and nothing comes between those of one chain.
+Each read then identifies the write that it observed, and a successful `cas` or `swap` directly follows the write of the
+value that it replaced. This links the values into chains that are contiguous in every linearization. The chains are
+ordered with the zone algorithm (`zones`).
+
+Precondition: no value is written twice, and the initial value is never written.
+
+Cost: nearly linear time.
 """
 
 from __future__ import annotations
@@ -17,8 +22,8 @@ from .refusals import refused
 from .zones import Timetable, Zone
 
 
-class Impossible(Exception):  # it is what was asked for
-    """These operations contradict each other."""
+class Impossible(Exception):  # a result, not an error
+    """Raised with operations whose results contradict each other."""
 
     def __init__(self, operations: Iterable[int]) -> None:
         super().__init__()
@@ -26,13 +31,13 @@ class Impossible(Exception):  # it is what was asked for
 
 
 class UniqueWrites:
-    """The values that were there.
+    """The values that a register held, linked into chains.
 
     Attributes:
-        writer: who wrote each; not for that at the start, and for those that nobody wrote.
-        shown: a completed operation that says that it was there.
-        next: the value that came right behind it, where who wrote that named it.
-        rank: where each stands, chain by chain.
+        writer: The operation that wrote each value. The initial value and unwritten values have no entry.
+        evidence: For each value, a completed operation that proves that the register held it.
+        next: For each value, the value with which a `cas` or `swap` replaced it.
+        rank: The position of each value, chain by chain.
     """
 
     def __init__(self, operations: Operations) -> None:
@@ -44,14 +49,14 @@ class UniqueWrites:
         self.shown, self.next, self.rank = (dict[int, int]() for _ in range(3))
 
     def are_unique(self) -> bool:
-        """Whether no two wrote the same, nor what was there at the start; only then there is an order."""
+        """Return whether the written values differ from each other and from the initial value, as `order` requires."""
         return len(self.writer) == len(self.left) - self.left.count(None) and NULL not in self.writer
 
     def order(self) -> Arrangement:
-        """When all took effect that did and were not refused.
+        """Order the operations that took effect, except for failed `cas` operations.
 
         Raises:
-            Impossible: there is none.
+            WriteConflict: There is no valid order.
         """
         self.show()
         self.link()
@@ -67,7 +72,7 @@ class UniqueWrites:
         return Arrangement(chains, timetable)
 
     def show(self) -> None:
-        """Tell which values were there: what a completed operation left or found, and what led to that."""
+        """Find the values that the register held: those that completed operations used, and their predecessors."""
         self.shown = {value: each for each in self.completed if (value := self.left[each]) is not None}
         for each in self.completed:
             value = self.found[each]
@@ -78,7 +83,7 @@ class UniqueWrites:
                 value = self.found[self.writer[value]]
 
     def link(self) -> None:
-        """Whoever found a value and left another came right behind it, and nobody else did."""
+        """Link each value to the one that replaced it by `cas` or `swap`. There can be only one."""
         for value, before in zip(self.left, self.found, strict=True):
             if value not in self.shown or before is None:
                 continue
@@ -87,7 +92,7 @@ class UniqueWrites:
             self.next[before] = value
 
     def rank_chains(self) -> list[int]:
-        """Give each value its rank, chain by chain; what comes back are the ranks at which chains begin, with the end."""
+        """Rank the values chain by chain. Return the first rank of each chain, followed by the number of ranks."""
         starts = []
         for head in [NULL, *sorted(value for value in self.shown if self.found[self.writer[value]] is None)]:
             starts.append(len(self.rank))
@@ -101,7 +106,7 @@ class UniqueWrites:
         return [*starts, len(self.rank)]
 
     def circle(self, value: int) -> Iterator[int]:
-        """What says that there were values each of which came right behind another one."""
+        """Yield the evidence for a cycle of values that each replaced the previous one."""
         first = value
         while True:
             yield self.shown[value]
@@ -110,16 +115,16 @@ class UniqueWrites:
                 return
 
     def place(self, each: int) -> int | None:
-        """Where an operation stands among all that took effect: who wrote a value, and then who saw it."""
+        """Return an operation's level: a value's writer comes before its readers. None if it took no effect."""
         left, found = self.left[each], self.found[each]
         if left is not None:
             return 2 * self.rank[left] if left in self.shown else None
         return None if found is None or self.operations.is_pending(each) else 2 * self.rank[found] + 1
 
     def zone(self, chain: Sequence[int], since: int) -> Zone:
-        """The time that the operations of a chain need for themselves, if they can follow each other. Its head was there since then."""
+        """Check a chain against real-time order and return its zone. `since` is 0 for the initial chain, else NEVER."""
         began, ended = self.operations.began, self.operations.ended
-        latest = -1  # which began last, of those of lower levels
+        latest = -1  # the last-invoked operation of any lower level
         for _, level in groupby(chain, self.place):
             here = list(level)
             for each in here:
@@ -129,17 +134,17 @@ class UniqueWrites:
         return Zone(min(since, *map(ended.__getitem__, chain)), began[latest])
 
     def ends(self, chain: Sequence[int]) -> Iterator[int]:
-        """What says that a chain lasts as long as it does."""
+        """Return the operations that prove the extent of a chain's zone."""
         return self.proof([min(chain, key=self.operations.ended.__getitem__), max(chain)], chain)
 
     def proof(self, some: Sequence[int], chain: Sequence[int]) -> Iterator[int]:
-        """These of a chain, who shows those of them that are pending, and all that tell what they replaced by their answer."""
+        """Yield `some`, the evidence that the pending ones among them took effect, and the swaps that link the chain."""
         yield from some
         yield from (self.shown[value] for each in some if (value := self.left[each]) is not None)
         yield from (each for each in chain if self.operations.deed[each] == SWAP)
 
     def with_refused(self, core: set[int]) -> set[int]:
-        """Likewise who would have written a value of these chains besides, had it not been refused."""
+        """Return the core plus each failed `cas` that would have written a value of the core's chains."""
         waiting, belongs = [value for each in core for value in self.named(each)], set[int]()
         while waiting:
             value = waiting.pop()
@@ -150,5 +155,5 @@ class UniqueWrites:
         return core | {each for each in refused(self.operations) if self.operations.second[each] in belongs}
 
     def named(self, each: int) -> list[int]:
-        """The values that an operation found and left."""
+        """Return the values that an operation wrote and observed."""
         return [value for value in (self.left[each], self.found[each]) if value is not None]

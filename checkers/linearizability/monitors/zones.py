@@ -1,7 +1,16 @@
-"""Operations that belong together, since nobody can have come between them: a value, whoever wrote it, and all who saw it.
+"""The zone algorithm for checking the linearizability of a register.
 
-Zones are those of Gibbons and Korach, "Testing shared memories" (1997). One that lasts (an operation of it ended before
-another began) has the object to itself in between. Any other fits into a moment that it has to spare.
+Source: Gibbons and Korach, "Testing Shared Memories" (1997).
+
+Each write is grouped with the reads that returned its value. The group's zone is the interval between its earliest
+completion and its latest invocation. It is a forward zone if that completion comes first, and a backward zone
+otherwise. A forward zone has exclusive use of the register for its whole interval, and a backward zone needs only one
+moment. The history is linearizable if and only if no two forward zones overlap and no forward zone contains a backward
+zone.
+
+Precondition: each read is matched to exactly one write, and each zone has a completed operation.
+
+Cost: O(n log n) time and O(n) memory for n zones.
 """
 
 from __future__ import annotations
@@ -15,32 +24,32 @@ from .operations import NEVER
 
 
 class Zone(NamedTuple):
-    """When an operation of a zone ended first, and when one began last."""
+    """The earliest completion and the latest invocation of a group of operations."""
 
     first_end: int = NEVER
     last_beginning: int = 0
 
     @property
     def lasts(self) -> bool:
-        """Whether it needs more than a moment."""
+        """Whether the zone needs a whole interval, not just one moment."""
         return self.first_end < self.last_beginning
 
 
 class ZoneClash(NamedTuple):
-    """Two zones, by their places, that need the same moment; the first one lasts."""
+    """The indices of two zones that need the same moment. `one` is a forward zone."""
 
     one: int
     other: int
 
 
 AT_ONCE: Final = 64
-"""Among so many zones that began last one is looked for that can be moved."""
+"""The number of most recently invoked zones that `Timetable.fill` considers for a move."""
 
 
 class Timetable:
-    """When each zone has the object to itself, from that moment on if it lasts: as early as can be, unless it was moved.
+    """The moment at which each zone takes effect (a forward zone: starts). It is the earliest one, unless moved.
 
-    At least one operation of each zone ended.
+    Each zone must have a completed operation.
     """
 
     def __init__(self, zones: Sequence[Zone]) -> None:
@@ -51,7 +60,7 @@ class Timetable:
 
     @property
     def clash(self) -> ZoneClash | None:
-        """Two that have no order."""
+        """Two zones that cannot be ordered, or None."""
         for (_, one), (begins, other) in pairwise(self._lasting):
             if self._zones[one].last_beginning > begins:
                 return ZoneClash(one, other)
@@ -61,11 +70,11 @@ class Timetable:
         return None
 
     def order(self) -> list[int]:
-        """The places of the zones in an order that real time allows."""
+        """Return the zone indices in an order that respects real time."""
         return sorted(range(len(self._zones)), key=self._moments.__getitem__)
 
     def fill(self, spans: Iterable[tuple[int, int]]) -> bool:
-        """Move for each of these spans a zone into it that can be there, and has not been moved yet; whether there was any."""
+        """Try to move one backward zone into each span, and return whether any moved. A zone moves at most once."""
         has_moved = False
         for began, ended in spans:
             begun = bisect_left(self._brief, (ended, 0))
@@ -78,17 +87,17 @@ class Timetable:
         return has_moved
 
     def _around(self, place: int) -> int:
-        """The last zone that began to last by then, or -1."""
+        """Return the last forward zone that starts at or before `place`, or -1."""
         at = bisect_right(self._lasting, (place, len(self._zones)))
         return self._lasting[at - 1][1] if at else -1
 
     def _spared(self, place: int) -> int:
-        """The first place from this one on at which no zone lasts."""
+        """Return the first position from `place` on that is not inside a forward zone."""
         around = self._around(place)
         return place if around < 0 else max(place, self._zones[around].last_beginning)
 
 
 def ordered(zones: Sequence[Zone]) -> list[int] | ZoneClash:
-    """The places of the zones in an order that real time allows, or two that have none; at least one of each ended."""
+    """Return the zone indices in an order that respects real time, or two zones that conflict."""
     timetable = Timetable(zones)
     return timetable.clash or timetable.order()

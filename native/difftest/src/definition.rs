@@ -1,16 +1,16 @@
-//! Linearizability by its definition.
+//! A brute-force linearizability checker, written from the definition.
 
 use rustc_hash::FxHashSet;
 
 use crate::monitors::{Operations, NEVER, UNTOLD};
 use crate::object::{call, Object};
 
-/// Of so many operations every order is tried.
+/// The maximum number of operations for which every order is tried.
 pub const FEW: usize = 10;
-/// Of more, brute force gives up after so many configurations.
+/// The number of configurations after which brute force gives up on a longer history.
 const PATIENCE: usize = 500;
 
-/// Whether trying finds an order that explains every answer.
+/// Returns whether brute force finds a linearization.
 pub fn has_order<O: Object>(object: &O, operations: &Operations) -> bool {
     assert!(operations.len() <= 64);
     goes_on(object, operations, 0, &object.start(), &mut FxHashSet::default())
@@ -33,12 +33,12 @@ fn goes_on<O: Object>(
     }
     left().filter(|&each| operations.began[each] < next_end).any(|each| {
         answered(object, operations, state, each)
-            .filter(|after| !operations.is_pending(each) || after != state) // else it may as well be left out
+            .filter(|after| !operations.is_pending(each) || after != state) // a pending no-op can be omitted
             .any(|after| goes_on(object, operations, done | 1 << each, &after, tried))
     })
 }
 
-/// The states after this operation, if it can answer there what it did.
+/// Returns the states that an operation can lead to with its recorded result.
 pub fn answered<O: Object>(
     object: &O,
     operations: &Operations,
@@ -50,7 +50,7 @@ pub fn answered<O: Object>(
     outcomes.filter(move |&(_, answer)| told == UNTOLD || answer == told).map(|(after, _)| after)
 }
 
-/// Whether this order has every completed operation once, keeps to real time, and explains every answer.
+/// Returns whether `order` contains each completed operation once, respects real time and matches all results.
 pub fn is_explained<O: Object>(object: &O, operations: &Operations, order: &[u32]) -> bool {
     let (mut left, mut states, mut latest) = (vec![true; operations.len()], vec![object.start()], 0);
     for each in order.iter().map(|&each| each as usize) {
@@ -65,18 +65,18 @@ pub fn is_explained<O: Object>(object: &O, operations: &Operations, order: &[u32
     !states.is_empty() && (0..operations.len()).all(|each| !left[each] || operations.is_pending(each))
 }
 
-/// What is wrong with saying that there is no order, because of these operations.
+/// Returns the reason why `core` is not a valid refutation, or None if it is one.
 pub fn fault_of_core<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Option<&'static str> {
     if !core.is_sorted_by(|one, next| one < next) || core.iter().any(|&each| each as usize >= operations.len()) {
-        return Some("the core is no part of the history");
+        return Some("the core is not a sorted subset of the history");
     }
     if has_order(object, operations) {
-        return Some("there is an order");
+        return Some("the history is linearizable");
     }
-    has_order(object, &where_only_these_are_known(object, operations, core)).then_some("the core has an order")
+    has_order(object, &where_only_these_are_known(object, operations, core)).then_some("the core is linearizable")
 }
 
-/// The history in which nobody heard an answer but these, without what has nothing to do with them.
+/// Returns the history with all operations outside `core` made pending, and the independent ones removed.
 fn where_only_these_are_known<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Operations {
     let left_out = |each: u32| !core.contains(&each);
     let numbers = 0..operations.len() as u32;

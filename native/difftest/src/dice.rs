@@ -1,4 +1,4 @@
-//! Random numbers that are the same on every machine (SplitMix64).
+//! A portable random number generator (SplitMix64).
 
 pub struct Dice(pub u64);
 
@@ -19,7 +19,7 @@ impl Dice {
         things[self.below(things.len() as u32) as usize]
     }
 
-    /// Whether something happens that does so in this many of a hundred cases.
+    /// Returns true with this probability in percent.
     pub fn chance(&mut self, percent: u32) -> bool {
         self.below(100) < percent
     }

@@ -1,4 +1,4 @@
-//! Histories of concurrent clients: what an honest object would answer, and then perhaps a lie.
+//! Generates histories of concurrent clients by running a correct object, then optionally corrupting the result.
 
 use std::sync::Arc;
 
@@ -15,26 +15,26 @@ pub struct Operation {
     pub answer: Option<u32>,
 }
 
-/// How much a history has at most.
+/// The size limits of a generated history.
 #[derive(Clone, Copy)]
 pub struct Shape {
-    /// At least, too.
+    /// The minimum and maximum number of operations.
     operations: (u32, u32),
     clients: u32,
     pending: u32,
     disturbances: u32,
 }
 
-/// Brute force tries every order.
+/// Histories for which brute force tries every order.
 pub const SMALL: Shape = Shape { operations: (1, FEW as u32), clients: 5, pending: FEW as u32, disturbances: 4 };
-/// Brute force tries some.
+/// Histories for which brute force may give up.
 pub const LONGER: Shape = Shape { operations: (11, 40), clients: 8, pending: 6, disturbances: 3 };
-/// There is an order, since nobody lies.
+/// Long histories without corruption, which are therefore linearizable.
 pub const LONG: Shape = Shape { operations: (41, 400), clients: 12, pending: 4, disturbances: 0 };
-/// Likewise, with about as many ends as a word has bits.
+/// Uncorrupted histories with about 64 completions, to test the word boundary of bit sets.
 pub const WORD: Shape = Shape { operations: (62, 66), ..LONG };
 
-/// A history, and whether it is as the object made it.
+/// Returns a history, and whether it is uncorrupted.
 pub fn drawn<O: Object>(object: &O, dice: &mut Dice, shape: Shape) -> (Operations, bool) {
     let (mut operations, disturbances) = (honest(object, dice, shape), dice.below(shape.disturbances + 1));
     for _ in 0..disturbances {
@@ -67,7 +67,7 @@ fn honest<O: Object>(object: &O, dice: &mut Dice, shape: Shape) -> Vec<Operation
             match step(object, dice, &state, each.call) {
                 Some((after, answer)) => (state, each.answer) = (after, Some(answer)),
                 None if waits < 20 => waits += 1,
-                None => (waits, _) = (0, open.swap_remove(at)), // it waits for ever
+                None => (waits, _) = (0, open.swap_remove(at)), // it blocks forever
             }
         } else {
             place += 1;
@@ -78,14 +78,14 @@ fn honest<O: Object>(object: &O, dice: &mut Dice, shape: Shape) -> Vec<Operation
     all
 }
 
-/// One of the things that may come of a call; None where it has to wait.
+/// Returns a random outcome of a call, or None if the call blocks.
 fn step<O: Object>(object: &O, dice: &mut Dice, state: &O::State, call: Call) -> Option<(O::State, u32)> {
     let outcomes = object.outcomes(state, call);
     let chosen = dice.below(outcomes.len() as u32) as usize;
     outcomes.into_iter().nth(chosen).filter(|&(_, answer)| !object.waits(answer))
 }
 
-/// One answer becomes another, two operations change their times, or two neighbouring events change places.
+/// Changes one result, swaps the intervals of two operations, or swaps two adjacent events.
 fn disturb<O: Object>(object: &O, dice: &mut Dice, operations: &mut [Operation]) {
     if dice.chance(25) {
         let [one, other] = [(); 2].map(|()| dice.below(operations.len() as u32) as usize);
@@ -124,11 +124,11 @@ fn disturb<O: Object>(object: &O, dice: &mut Dice, operations: &mut [Operation])
     }
 }
 
-/// As columns, in the order of beginnings, with places that have no gaps.
+/// Converts operations to columns in invocation order, with dense positions.
 pub fn columns<O: Object>(object: &O, mut operations: Vec<Operation>) -> Operations {
     let mut places: Vec<u32> = operations.iter().flat_map(|each| [each.began, each.ended]).collect();
     places.sort_unstable();
-    let place = |at: u32| if at == NEVER { NEVER } else { 1 + places.binary_search(&at).expect("it is one") as u32 };
+    let place = |at: u32| if at == NEVER { NEVER } else { 1 + places.binary_search(&at).expect("all positions were collected") as u32 };
     operations.sort_by_key(|each| each.began);
     Operations {
         deed: operations.iter().map(|each| each.call.deed).collect(),
@@ -142,12 +142,12 @@ pub fn columns<O: Object>(object: &O, mut operations: Vec<Operation>) -> Operati
     }
 }
 
-/// A line for each operation.
+/// Formats one line per operation.
 pub fn shown(operations: &Operations) -> String {
     let Operations { deed, first, second, answer, began, ended, lists, .. } = operations;
     let line = |at: usize| {
         let end = if ended[at] == NEVER { String::new() } else { format!(" to {}: {}", ended[at], answer[at]) };
-        format!("{at}: deed {} ({}, {}) from {}{end}\n", deed[at], first[at], second[at], began[at])
+        format!("{at}: kind {} ({}, {}) from {}{end}\n", deed[at], first[at], second[at], began[at])
     };
     (0..operations.len()).map(line).chain([format!("{lists:?}")]).collect()
 }

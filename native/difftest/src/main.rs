@@ -1,10 +1,11 @@
-//! Every algorithm that decides linearizability, against brute force.
+//! Differential tests of the linearizability monitors and the search against brute force.
 //!
-//!     cargo run --release --manifest-path native/difftest/Cargo.toml -- [HISTORIES] [LAW...]
+//!     cargo run --release --manifest-path native/difftest/Cargo.toml -- [HISTORIES] [PROPERTY...]
 //!
-//! Draws so many small histories (a million) of each object, such as `queue`, and for the `search`; and fewer for the other
-//! laws of each object, such as `queue/long`. Prints a line for each law, or the first history that breaks it. Exit status: 1
-//! where there is one, or where an algorithm leaves more open than its object allows; 2 where there is no such law.
+//! Generates HISTORIES small histories (default: a million) for each object, such as `queue`, and for the `search`. The
+//! other properties of each object, such as `queue/long`, get fewer. Prints a line for each property, or its first
+//! counterexample. Exits with 1 if there is a counterexample or a monitor leaves too many histories undecided, and with
+//! 2 if a property does not exist.
 
 mod definition;
 mod dice;
@@ -40,17 +41,17 @@ fn main() -> ExitCode {
     }
     let mut laws: Vec<Law> = objects::direct_laws().into_iter().chain(objects::search_laws()).collect();
     if let Some(unknown) = asked.iter().find(|name| !laws.iter().any(|law| law.is_called(name))) {
-        eprintln!("There is no law {unknown}; ask for 0 histories to see all names.");
+        eprintln!("Unknown property '{unknown}'; run with 0 histories to list the names.");
         return ExitCode::from(2);
     }
     laws.retain(|law| asked.is_empty() || asked.iter().any(|name| law.is_called(name)));
     let count = |law: &Law| law.cases(count.unwrap_or(1_000_000));
     let held: Vec<u64> = laws.iter().filter(|law| holds(law, count(law))).map(count).collect();
-    println!("{} of {} laws hold, on {} histories", held.len(), laws.len(), held.iter().sum::<u64>());
+    println!("{} of {} properties hold on {} histories", held.len(), laws.len(), held.iter().sum::<u64>());
     ExitCode::from(u8::from(held.len() < laws.len()))
 }
 
-/// Whether a law holds on so many histories; prints what was seen.
+/// Tests a property on `count` histories, prints the outcome, and returns whether it holds.
 fn holds(law: &Law, count: u64) -> bool {
     let (name, mut upheld, mut refuted, mut open) = (&law.name, 0u64, 0u64, 0u64);
     for seed in 0..count {
@@ -66,10 +67,10 @@ fn holds(law: &Law, count: u64) -> bool {
             Some(_) => &mut refuted,
         } += 1;
     }
-    println!("{name}: {count} histories agree: {upheld} upheld, {refuted} refuted, {open} left open");
-    let is_rarely_open = open * 100 <= count.max(1000) * law.open_max; // a share of fewer says little
+    println!("{name}: {count} histories agree: {upheld} upheld, {refuted} refuted, {open} undecided");
+    let is_rarely_open = open * 100 <= count.max(1000) * law.open_max; // small samples are too noisy
     if !is_rarely_open {
-        println!("{name}: more than {} % were left open", law.open_max);
+        println!("{name}: more than {} % were undecided", law.open_max);
     }
     is_rarely_open
 }

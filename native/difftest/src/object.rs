@@ -1,11 +1,11 @@
-//! What an object does, told one call at a time.
+//! The interface of the sequential reference objects.
 
 use std::hash::Hash;
 
 use crate::dice::Dice;
 use crate::monitors::{lists::Lists, Operations};
 
-/// What is asked of an object: its deed and two operands, as in `Operations`.
+/// An operation's kind and two operands, as in `Operations`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Call {
     pub deed: u8,
@@ -13,14 +13,14 @@ pub struct Call {
     pub second: u32,
 }
 
-/// What a number stands for that is given or answered.
+/// The meaning of an encoded operand or result.
 pub enum Told {
     Number,
     Value,
     List,
 }
 
-/// A sequential object. It shares no code with the algorithms, nor with what replays their orders.
+/// A sequential object. It shares no code with the monitors or with their replay validation.
 pub trait Object {
     type State: Clone + Default + Ord + Hash;
 
@@ -28,43 +28,43 @@ pub trait Object {
         Self::State::default()
     }
 
-    /// All that may come of a call: the state afterwards, and the answer.
+    /// Returns every possible (next state, result) of a call.
     fn outcomes(&self, state: &Self::State, call: Call) -> Vec<(Self::State, u32)>;
 
-    /// Whether a client is kept waiting rather than given this answer.
+    /// Returns whether the call blocks instead of returning this result.
     fn waits(&self, _answer: u32) -> bool {
         false
     }
 
-    /// What a client may ask next. `fresh` is a value that nobody gave to the object before.
+    /// Draws a client's next call. `fresh` is a value that has not been used yet.
     fn draw(&self, dice: &mut Dice, state: &Self::State, fresh: u32) -> Call;
 
-    /// What a broken object may answer to this call; by default some small value.
+    /// Draws a result that a faulty object might return. The default is a small value.
     fn lie(&self, dice: &mut Dice, _call: Call) -> u32 {
         dice.below(6)
     }
 
-    /// What the two operands and the answer of a deed are.
+    /// Returns the encodings of the two operands and the result.
     fn tells(&self, _deed: u8) -> [Told; 3] {
         [Told::Number, Told::Number, Told::Number]
     }
 
-    /// The lists that it has answered, by their codes.
+    /// Returns the lists that results refer to, by code.
     fn lists(&self) -> Lists {
         Lists::default()
     }
 
-    /// How much it has room for; 0 where that is not limited.
+    /// Returns the capacity, or 0 if it is unbounded.
     fn size(&self) -> u32 {
         0
     }
 
-    /// How many of a hundred small histories the algorithm may leave open.
+    /// Returns the percentage of small histories that the monitor may leave undecided.
     fn open_max(&self) -> u64 {
         10
     }
 
-    /// Whether a right history stays right without this operation, so that it says nothing against what a core proves.
+    /// Returns whether removing this operation preserves linearizability, so that it cannot invalidate the core.
     fn is_apart(&self, _operations: &Operations, _each: usize, _core: &[u32]) -> bool {
         false
     }

@@ -1,71 +1,15 @@
-//! Clocks and sleep. Times are nanoseconds of the node's monotonic clock.
-
-use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
+//! Interposes clocks, sleeps and timers.
 
 use crate::libc::Pointer;
+use crate::time::{after, deadline, read, span, write, Time, MICROSECOND, SECOND};
 use crate::{scheduler, simulator};
-
-pub const NEVER: i64 = i64::MAX;
-pub const MICROSECOND: i64 = 1_000;
-pub const MILLISECOND: i64 = 1_000_000;
-const SECOND: i64 = 1_000_000_000;
-/// What the monotonic clock shows at first: programs take zero for long ago.
-const UPTIME: i64 = 1_000 * SECOND;
-/// CLOCK_REALTIME, with its coarse and alarm forms, and CLOCK_TAI.
-const WALL_CLOCKS: [i32; 4] = [0, 5, 8, 11];
-
-/// A `timespec` or a `timeval`: seconds, and parts of one.
-pub type Time = [i64; 2];
-
-static NOW: AtomicI64 = AtomicI64::new(0);
-static WALL_AHEAD: AtomicI64 = AtomicI64::new(0);
-
-pub fn set(monotonic: i64, wall: i64) {
-    NOW.fetch_max(monotonic, Relaxed);
-    WALL_AHEAD.store(wall - monotonic, Relaxed);
-}
-
-pub fn now() -> i64 {
-    NOW.load(Relaxed)
-}
-
-/// A reading takes a microsecond: no two are equal, and a loop that watches the clock ends.
-fn read(clock: i32) -> i64 {
-    NOW.fetch_add(MICROSECOND, Relaxed) + if WALL_CLOCKS.contains(&clock) { WALL_AHEAD.load(Relaxed) } else { UPTIME }
-}
-
-pub fn after(duration: i64) -> i64 {
-    now().saturating_add(duration)
-}
-
-/// The nanoseconds of a time whose parts have this unit; no time means for ever.
-pub unsafe fn span(time: *const Time, unit: i64) -> i64 {
-    time.as_ref().map_or(NEVER, |[seconds, parts]| seconds.saturating_mul(SECOND).saturating_add(parts * unit))
-}
-
-/// When a clock shows this. A condition variable does not tell which clock it has, but they are decades apart.
-pub unsafe fn deadline(time: *const Time) -> i64 {
-    let ahead = WALL_AHEAD.load(Relaxed);
-    match span(time, 1) {
-        NEVER => NEVER,
-        shown if shown > ahead / 2 => shown - ahead,
-        shown => shown - UPTIME,
-    }
-}
-
-pub unsafe fn write(time: *mut Time, nanoseconds: i64, unit: i64) -> i32 {
-    if let Some(time) = time.as_mut() {
-        *time = [nanoseconds / SECOND, nanoseconds % SECOND / unit];
-    }
-    0
-}
 
 unsafe fn sleep_until(until: i64) -> i32 {
     scheduler::wait(0, &mut [], until);
     0
 }
 
-/// Virtual time would run past a timer of the kernel, so the simulator has to know of it.
+/// Reports a kernel timer to the simulator, because virtual time would run past it.
 unsafe fn confess(is_set: bool) {
     if is_set {
         scheduler::aside(|| simulator::rest(simulator::UNGOVERNED));

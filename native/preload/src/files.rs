@@ -1,10 +1,10 @@
-//! Waiting for input: the scheduler does it, and the original is called when it would return at once.
+//! Interposes blocking input. The scheduler does the waiting, and the original is called once it would not block.
 
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 
-use crate::clock::{self, after, span, Time, MICROSECOND, MILLISECOND, NEVER};
 use crate::libc::{fail, fcntl, fileno, pthread_self, Pointer, PollFd, EINTR};
-use crate::scheduler::{aside, wait, Cause};
+use crate::scheduler::{aside, is_ready, wait, Cause};
+use crate::time::{self, after, span, Time, MICROSECOND, MILLISECOND, NEVER};
 use crate::{luck, simulator};
 
 const POLLIN: i16 = 1;
@@ -12,16 +12,12 @@ const POLLPRI: i16 = 2;
 const POLLOUT: i16 = 4;
 const F_GETFL: i32 = 3;
 const O_NONBLOCK: i32 = 0o4000;
-/// The numbers of /dev/random and /dev/urandom.
+/// The device numbers of /dev/random and /dev/urandom.
 const RANDOM_DEVICES: [u64; 2] = [0x108, 0x109];
 
 type FdSet = *mut u64;
 
-pub unsafe fn is_ready(files: &mut [PollFd]) -> bool {
-    !files.is_empty() && aside(|| poll(files.as_mut_ptr(), files.len(), 0)) > 0
-}
-
-/// Waits for a file or the time, and then looks; a signal from another thread interrupts that.
+/// Waits until a file is ready or `until` passes, then calls `look`. A signal from another thread interrupts the wait.
 unsafe fn when_ready(files: &mut [PollFd], until: i64, look: impl FnOnce() -> i32) -> i32 {
     if !is_ready(files) && wait(pthread_self(), files, until) == Cause::Thread {
         return fail(EINTR);
@@ -47,7 +43,8 @@ unsafe fn readable(fd: i32) -> i32 {
     fd
 }
 
-/// A `FILE` reads by a way that cannot be replaced. It begins with flags, and the two ends of what it has in store.
+/// Waits for input if a `FILE`'s buffer is empty, because its internal read cannot be interposed. The struct starts
+/// with flags, followed by the read pointer and the end of the buffered data.
 unsafe fn filled(file: Pointer) -> Pointer {
     let [_, next, end] = *file.cast::<[usize; 3]>();
     if next >= end {
@@ -104,7 +101,7 @@ replace! {
     fn select(count: i32, reads: FdSet, writes: FdSet, urgent: FdSet, limit: *mut Time) -> i32 {
         let until = after(span(limit, MICROSECOND));
         let ready = select_until(count, [reads, writes, urgent], until);
-        clock::write(limit, (until - clock::now()).max(0), MICROSECOND);
+        time::write(limit, (until - time::now()).max(0), MICROSECOND);
         ready
     }
     fn pselect(count: i32, reads: FdSet, writes: FdSet, urgent: FdSet, limit: *const Time, signals: Pointer) -> i32 {
@@ -114,7 +111,7 @@ replace! {
         let until = after_ms(ms);
         loop {
             let ready = when_ready(&mut input(fd), until, || epoll_wait(fd, events, most, 0));
-            if ready != 0 || until <= clock::now() {
+            if ready != 0 || until <= time::now() {
                 return ready;
             }
         }

@@ -1,20 +1,24 @@
-//! Virtual time for a program that knows nothing of it: loaded by `LD_PRELOAD`, this stands before the C library.
+//! An `LD_PRELOAD` library that runs an unmodified program in virtual time.
 //!
-//! One thread runs at a time, until it waits (`scheduler`). When all wait, the simulator is told until when, and says
-//! when to go on (`simulator`). The other modules replace the functions by which a program waits, or learns something
-//! that differs from run to run. Each takes what its original takes, and is as safe to call.
+//! One thread runs at a time, until it blocks (`scheduler`). When all threads are blocked, the library sends the
+//! earliest deadline to the simulator and waits for it to advance the clock (`simulator`, `time`).
+//!
+//! The modules above the scheduler (`clock`, `files`, `locks`, `random`, `threads`) interpose the libc functions that
+//! block or are nondeterministic. Each replacement has the signature and safety requirements of its original.
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 #[macro_use]
 mod libc;
+#[macro_use]
+mod scheduler;
 mod clock;
 mod files;
 mod locks;
-mod luck;
-mod scheduler;
+mod random;
 mod simulator;
 mod threads;
+mod time;
 
 #[used]
 #[link_section = ".init_array"]
-static BEGIN: unsafe extern "C" fn() = simulator::connect;
+static INITIALIZE: unsafe extern "C" fn() = threads::initialize;

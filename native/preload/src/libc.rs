@@ -1,4 +1,4 @@
-//! What is needed of the C library, and how one of its functions is replaced.
+//! Declarations from the C library, and access to the originals of interposed functions.
 
 use std::ffi::{c_char, c_void};
 
@@ -13,6 +13,12 @@ const IS_X86: bool = cfg!(target_arch = "x86_64");
 pub const SYS_FUTEX: i64 = if IS_X86 { 202 } else { 98 };
 pub const SYS_GETRANDOM: i64 = if IS_X86 { 318 } else { 278 };
 pub const SYS_CLOCK_GETTIME: i64 = if IS_X86 { 228 } else { 113 };
+
+pub const FUTEX_WAIT: i64 = 0;
+pub const FUTEX_WAKE: i64 = 1;
+pub const FUTEX_WAIT_BITSET: i64 = 9;
+pub const FUTEX_WAKE_BITSET: i64 = 10;
+pub const FUTEX_PRIVATE: i64 = 128;
 
 #[repr(C)]
 pub struct PollFd {
@@ -45,13 +51,14 @@ pub unsafe fn errno() -> i32 {
     *__errno_location()
 }
 
-/// Sets `errno`, and answers as a function does that has failed.
+/// Sets `errno` and returns -1.
 pub unsafe fn fail(error: i32) -> i32 {
     *__errno_location() = error;
     -1
 }
 
-/// The function that ours hides. Of condition variables there are two versions, and `dlsym` may find the old one.
+/// Looks up the original of an interposed function. Condition variables have two symbol versions, and `dlsym` may find
+/// the old one.
 pub unsafe fn find(name: &str) -> Pointer {
     const NEXT: isize = -1;
     if IS_X86 && name.starts_with("pthread_cond_") && !name.contains("clock") {
@@ -60,7 +67,7 @@ pub unsafe fn find(name: &str) -> Pointer {
     dlsym(NEXT, name.as_ptr().cast())
 }
 
-/// The C library's own function of this name and type.
+/// Expands to the C library's own function with this name and type.
 macro_rules! original {
     ($name:ident($($kind:ty),*) -> $result:ty) => {{
         use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
@@ -71,16 +78,4 @@ macro_rules! original {
         type Function = unsafe extern "C-unwind" fn($($kind),*) -> $result;
         std::mem::transmute::<$crate::libc::Pointer, Function>(FOUND.load(Relaxed))
     }};
-}
-
-/// Replaces functions for the thread whose turn it is; everybody else, the scheduler too, gets the original.
-/// Inside of its own body the name of a function means the original.
-macro_rules! replace {
-    ($(fn $name:ident($($argument:ident: $kind:ty),*) -> $result:ty $body:block)*) => {$(
-        #[no_mangle]
-        pub unsafe extern "C-unwind" fn $name($($argument: $kind),*) -> $result {
-            let $name = original!($name($($kind),*) -> $result);
-            if $crate::scheduler::has_turn() $body else { $name($($argument),*) }
-        }
-    )*};
 }

@@ -1,18 +1,13 @@
-//! How threads wait for each other: mutexes, condition variables, semaphores, and the futexes of Rust and C++.
+//! Interposes mutexes, condition variables, semaphores, and the futexes that Rust and C++ use.
 
-use crate::clock::{self, deadline, Time, NEVER};
 use crate::libc::*;
-use crate::luck;
 use crate::scheduler::{wait, wake, Cause};
+use crate::time::{self, deadline, Time, NEVER};
+use crate::{clock, luck};
 
-pub const WAIT: i64 = 0;
-pub const WAKE: i64 = 1;
-const WAIT_BITSET: i64 = 9;
-const WAKE_BITSET: i64 = 10;
-pub const PRIVATE: i64 = 128;
 const ALL: usize = usize::MAX;
 
-/// Tries again whenever somebody lets go of it.
+/// Acquires a lock, retrying each time that it is released.
 unsafe fn acquire(lock: Pointer, attempt: unsafe extern "C" fn(Pointer) -> i32, until: i64) -> i32 {
     loop {
         match attempt(lock) {
@@ -85,12 +80,12 @@ replace! {
     fn sem_clockwait(semaphore: Pointer, clock: i32, until: *const Time) -> i32 { sem_timedwait(semaphore, until) }
     fn sem_post(semaphore: Pointer) -> i32 { sem_post(waking(semaphore, 1)) }
 
-    // The original takes any number of arguments; on both processors they are passed as these are.
+    // The original is variadic. On x86-64 and AArch64, variadic arguments are passed like these fixed ones.
     fn syscall(number: i64, a: i64, b: i64, c: i64, d: i64, e: i64, f: i64) -> i64 {
-        match (number, b & (PRIVATE - 1)) {
-            (SYS_FUTEX, WAIT) => await_change(a as _, c as u32, clock::after(clock::span(d as _, 1))),
-            (SYS_FUTEX, WAIT_BITSET) => await_change(a as _, c as u32, deadline(d as _)),
-            (SYS_FUTEX, WAKE | WAKE_BITSET) => wake(a as usize, c as u32 as usize) as i64,
+        match (number, b & (FUTEX_PRIVATE - 1)) {
+            (SYS_FUTEX, FUTEX_WAIT) => await_change(a as _, c as u32, time::after(time::span(d as _, 1))),
+            (SYS_FUTEX, FUTEX_WAIT_BITSET) => await_change(a as _, c as u32, deadline(d as _)),
+            (SYS_FUTEX, FUTEX_WAKE | FUTEX_WAKE_BITSET) => wake(a as usize, c as u32 as usize) as i64,
             (SYS_GETRANDOM, _) => luck::fill(a as _, b as usize) as i64,
             (SYS_CLOCK_GETTIME, _) => clock::clock_gettime(a as i32, b as _).into(),
             _ => syscall(number, a, b, c, d, e, f),

@@ -1,4 +1,4 @@
-//! What programs seed their dice with: random bytes, the id of the process, and where the stack lies.
+//! Makes the usual sources of random seeds deterministic: random bytes, the process id and the stack address.
 
 use std::hint::black_box;
 use std::mem::MaybeUninit;
@@ -10,7 +10,7 @@ use crate::scheduler::aside;
 
 type Main = unsafe extern "C-unwind" fn(i32, Pointer, Pointer) -> i32;
 
-/// Linux gives no process an id as large as this, so ours name nobody else.
+/// Linux process ids are below this limit, so a virtual id never refers to a real process.
 const PID_LIMIT: u64 = 1 << 22;
 
 static STATE: AtomicU64 = AtomicU64::new(0);
@@ -35,12 +35,12 @@ pub unsafe fn fill(into: *mut u8, size: usize) -> isize {
     size as isize
 }
 
-/// The stack begins below the environment, whose size differs from shell to shell; `main` begins at a round address.
+/// Calls `main` with an aligned stack. The stack starts below the environment, whose size varies between shells.
 unsafe extern "C-unwind" fn aligned_main(count: i32, arguments: Pointer, environment: Pointer) -> i32 {
     #[repr(align(65536))]
     struct Round(#[allow(dead_code)] u8);
     let round = MaybeUninit::<Round>::uninit();
-    let status = MAIN.get().expect("it was set before")(count, arguments, environment);
+    let status = MAIN.get().expect("set by __libc_start_main")(count, arguments, environment);
     black_box(&round);
     status
 }

@@ -1,17 +1,17 @@
-//! Whose turn it is: a thread runs until it waits, and then the one that has been ready for longest.
+//! A cooperative FIFO scheduler: a thread runs until it blocks, and then the longest-ready thread runs.
 
 use std::cell::Cell;
 use std::collections::VecDeque;
 use std::ptr::null_mut;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 
-use crate::clock::{self, MILLISECOND, NEVER};
-use crate::libc::{errno, fail, waitid, PollFd, SYS_FUTEX};
-use crate::{files, locks, simulator};
+use crate::libc::{errno, fail, waitid, PollFd, FUTEX_PRIVATE, FUTEX_WAIT, FUTEX_WAKE, SYS_FUTEX};
+use crate::simulator;
+use crate::time::{self, MILLISECOND, NEVER};
 
-/// A program that gives way so often without a rest is waiting in a loop: a millisecond passes.
+/// The number of yields without blocking after which a program counts as busy-waiting, and a millisecond passes.
 const SPINS_MAX: u32 = 100;
-/// While it goes on like that, fewer are enough.
+/// The lower limit that applies while the program keeps busy-waiting.
 const SPINS_AGAIN: u32 = 3;
 
 #[derive(Clone, Copy, PartialEq, Default)]
@@ -41,11 +41,11 @@ struct Queues {
     spins: u32,
 }
 
-/// Belongs to the thread whose turn it is.
+/// Accessed only by the thread that has the turn.
 static mut QUEUES: Queues = Queues { ready: VecDeque::new(), waiting: Vec::new(), spins: 0 };
 
 thread_local! {
-    /// This thread, while it has its turn and runs code of the program.
+    /// This thread, while it has the turn and runs the program's code. Null otherwise.
     static RUNNING: Cell<*mut Thread> = const { Cell::new(null_mut()) };
 }
 
@@ -53,12 +53,24 @@ pub fn has_turn() -> bool {
     !RUNNING.get().is_null()
 }
 
-/// This thread is governed no longer: it is that of a forked process.
+/// Interposes functions for the thread that has the turn. All other callers, including the scheduler, get the original.
+/// Inside its own body, a function's name refers to the original.
+macro_rules! replace {
+    ($(fn $name:ident($($argument:ident: $kind:ty),*) -> $result:ty $body:block)*) => {$(
+        #[no_mangle]
+        pub unsafe extern "C-unwind" fn $name($($argument: $kind),*) -> $result {
+            let $name = original!($name($($kind),*) -> $result);
+            if $crate::scheduler::has_turn() $body else { $name($($argument),*) }
+        }
+    )*};
+}
+
+/// Stops scheduling this thread. Called in the child after a fork.
 pub extern "C" fn leave() {
     RUNNING.set(null_mut());
 }
 
-/// Does work of our own, with the original functions; `errno` stays as it is.
+/// Runs `work` with interposition disabled, and preserves `errno`.
 pub unsafe fn aside<T>(work: impl FnOnce() -> T) -> T {
     let (me, error) = (RUNNING.replace(null_mut()), errno());
     let result = work();
@@ -67,13 +79,18 @@ pub unsafe fn aside<T>(work: impl FnOnce() -> T) -> T {
     result
 }
 
+/// Returns whether one of the files is ready, without blocking.
+pub unsafe fn is_ready(files: &mut [PollFd]) -> bool {
+    !files.is_empty() && aside(|| original!(poll(*mut PollFd, usize, i32) -> i32)(files.as_mut_ptr(), files.len(), 0)) > 0
+}
+
 unsafe fn with_queues<T>(work: impl FnOnce(&mut Queues) -> T) -> T {
     let queues = &raw mut QUEUES;
     aside(|| work(&mut *queues))
 }
 
 impl Queues {
-    /// Makes those ready for whom there is a reason, in the order in which they began to wait.
+    /// Moves the waiters for which `reason` returns a cause to the ready queue, in the order in which they blocked.
     unsafe fn release(&mut self, mut reason: impl FnMut(&Waiter) -> Option<Cause>) {
         self.waiting.retain(|waiter| {
             let Some(woken) = reason(waiter) else { return true };
@@ -84,13 +101,13 @@ impl Queues {
     }
 
     unsafe fn look_around(&mut self) {
-        self.release(|waiter| match files::is_ready(&mut *waiter.files) {
+        self.release(|waiter| match is_ready(&mut *waiter.files) {
             true => Some(Cause::File),
-            false => (waiter.until <= clock::now()).then_some(Cause::Time),
+            false => (waiter.until <= time::now()).then_some(Cause::Time),
         });
     }
 
-    /// Who is next. While a child process works no virtual time passes.
+    /// Returns the next thread to run. Virtual time stands still while a child process is running.
     unsafe fn next(&mut self) -> *mut Thread {
         loop {
             if let Some(thread) = self.ready.pop_front() {
@@ -99,7 +116,7 @@ impl Queues {
             let is_parent = has_running_child();
             self.look_around();
             if self.ready.is_empty() && is_parent {
-                clock::usleep(500);
+                original!(usleep(u32) -> i32)(500);
             } else if self.ready.is_empty() {
                 self.spins = if self.spins > SPINS_MAX { SPINS_MAX - SPINS_AGAIN } else { 0 };
                 simulator::rest(self.waiting.iter().map(|waiter| waiter.until).min().unwrap_or(NEVER));
@@ -115,40 +132,44 @@ unsafe fn has_running_child() -> bool {
 }
 
 unsafe fn futex(thread: *mut Thread, operation: i64, value: i64) {
-    aside(|| locks::syscall(SYS_FUTEX, &raw const (*thread).turn as i64, operation | locks::PRIVATE, value, 0, 0, 0));
+    let word = &raw const (*thread).turn as i64;
+    aside(|| {
+        let syscall = original!(syscall(i64, i64, i64, i64, i64, i64, i64) -> i64);
+        syscall(SYS_FUTEX, word, operation | FUTEX_PRIVATE, value, 0, 0, 0)
+    });
 }
 
 pub unsafe fn give_turn(thread: *mut Thread) {
     (*thread).turn.store(1, SeqCst);
-    futex(thread, locks::WAKE, 1);
+    futex(thread, FUTEX_WAKE, 1);
 }
 
 pub unsafe fn await_turn(me: *mut Thread) {
     while (*me).turn.swap(0, SeqCst) == 0 {
-        futex(me, locks::WAIT, 0);
+        futex(me, FUTEX_WAIT, 0);
     }
     RUNNING.set(me);
 }
 
-/// A new thread takes its place in the line.
+/// Appends a new thread to the ready queue.
 pub unsafe fn admit(thread: *mut Thread) {
     with_queues(|queues| queues.ready.push_back(thread));
 }
 
-/// This thread has had its last turn.
+/// Frees the current thread and passes the turn on.
 pub unsafe fn retire() {
     drop(Box::from_raw(RUNNING.replace(null_mut())));
     give_turn(with_queues(|queues| queues.next()));
 }
 
-/// Lets others run until one of them wakes this address, one of the files is ready, or the time has come.
+/// Blocks until another thread wakes `address`, one of the files is ready, or `until` passes.
 pub unsafe fn wait(address: usize, files: &mut [PollFd], mut until: i64) -> Cause {
     let thread = RUNNING.replace(null_mut());
     let next = with_queues(|queues| {
-        if until <= clock::now() {
+        if until <= time::now() {
             queues.spins += 1;
             if queues.spins > SPINS_MAX {
-                until = clock::after(MILLISECOND);
+                until = time::after(MILLISECOND);
             }
         }
         queues.waiting.push(Waiter { thread, address, files, until });
@@ -163,7 +184,7 @@ pub unsafe fn wait(address: usize, files: &mut [PollFd], mut until: i64) -> Caus
     (*thread).woken.get()
 }
 
-/// Wakes at most so many of those that wait at this address; answers how many.
+/// Wakes up to `most` threads that wait on `address`, and returns their number.
 pub unsafe fn wake(address: usize, most: usize) -> usize {
     let mut woken = 0;
     with_queues(|queues| {

@@ -1,16 +1,16 @@
-//! The line to the simulator; `harness/programs/preloaded.py` is at its other end.
+//! The channel to the simulator. The other end is `harness/programs/preloaded.py`.
 
 use std::fs::File;
 use std::io::{Read, Write};
 use std::mem::ManuallyDrop;
 use std::os::fd::FromRawFd;
 use std::os::unix::fs::MetadataExt;
-use std::sync::atomic::{AtomicBool, AtomicI32, Ordering::Relaxed};
+use std::sync::atomic::{AtomicI32, Ordering::Relaxed};
 
-use crate::libc::{_exit, pthread_atfork};
-use crate::{clock, luck, scheduler, threads};
+use crate::libc::_exit;
+use crate::time;
 
-/// In place of a time: the program has set a timer that only the kernel counts.
+/// Sent instead of a deadline if the program has set a kernel timer, which virtual time cannot control.
 pub const UNGOVERNED: i64 = -1;
 
 static LINE: AtomicI32 = AtomicI32::new(-1);
@@ -19,31 +19,28 @@ pub unsafe fn borrowed(fd: i32) -> ManuallyDrop<File> {
     ManuallyDrop::new(File::from_raw_fd(fd))
 }
 
-/// Governs this process if it has the node's input and output; what a script runs on the side is left alone.
-pub unsafe extern "C" fn connect() {
-    static WAS_TRIED: AtomicBool = AtomicBool::new(false);
-    if WAS_TRIED.swap(true, Relaxed) {
-        return;
+/// Opens the channel, sets the clock and returns the random seed.
+///
+/// Returns None unless this process has the node's stdin and stdout, so that a script's helper processes run normally.
+pub unsafe fn connect() -> Option<u64> {
+    let setting = std::env::var("UPHELD_PRELOAD").unwrap_or_default();
+    let numbers: Vec<i64> = setting.split(',').filter_map(|number| number.parse().ok()).collect();
+    let [line, line_inode, input, output, seed, monotonic, wall] = numbers[..] else { return None };
+    let has_inode = |fd, inode| borrowed(fd).metadata().is_ok_and(|file| file.ino() == inode as u64);
+    if !(has_inode(line as i32, line_inode) && has_inode(0, input) && has_inode(1, output)) {
+        return None;
     }
-    let told = std::env::var("UPHELD_PRELOAD").unwrap_or_default();
-    let numbers: Vec<i64> = told.split(',').filter_map(|number| number.parse().ok()).collect();
-    let [line, line_inode, input, output, seed, monotonic, wall] = numbers[..] else { return };
-    let is = |fd, inode| borrowed(fd).metadata().is_ok_and(|file| file.ino() == inode as u64);
-    if is(line as i32, line_inode) && is(0, input) && is(1, output) {
-        LINE.store(line as i32, Relaxed);
-        clock::set(monotonic, wall);
-        luck::seed(seed as u64);
-        pthread_atfork(0, 0, scheduler::leave);
-        threads::begin();
-    }
+    LINE.store(line as i32, Relaxed);
+    time::set(monotonic, wall);
+    Some(seed as u64)
 }
 
-/// Says that nothing happens here until that time, and waits until it has come, or input has.
+/// Reports that the process is idle until `until`, and blocks until that time or until input arrives.
 pub unsafe fn rest(until: i64) {
     let mut line = borrowed(LINE.load(Relaxed));
     let mut times = [[0; 8]; 2];
     if line.write_all(&until.to_ne_bytes()).and_then(|()| line.read_exact(times.as_flattened_mut())).is_err() {
         _exit(0);
     }
-    clock::set(i64::from_ne_bytes(times[0]), i64::from_ne_bytes(times[1]));
+    time::set(i64::from_ne_bytes(times[0]), i64::from_ne_bytes(times[1]));
 }

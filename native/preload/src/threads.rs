@@ -1,25 +1,32 @@
-//! How threads begin, end, and interrupt each other.
+//! Initializes the library, and interposes the creation, exit and signaling of threads.
 
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
 use std::sync::Mutex;
 
-use crate::clock::NEVER;
-use crate::libc::{gettid, pthread_key_create, pthread_self, pthread_setspecific, tgkill, Pointer};
+use crate::time::NEVER;
+use crate::libc::{gettid, pthread_atfork, pthread_key_create, pthread_self, pthread_setspecific, tgkill, Pointer};
 use crate::scheduler::{self, aside, Thread};
 use crate::{luck, simulator};
 
 type Routine = unsafe extern "C-unwind" fn(Pointer) -> Pointer;
 
-/// So often the C library goes through the destructors of a thread; ours waits for the last time.
+/// The number of passes that libc makes over a thread's destructors. Ours acts in the last pass.
 const ROUNDS: usize = 4;
 
 static KEY: AtomicU32 = AtomicU32::new(0);
 static LIVING: Mutex<Vec<usize>> = Mutex::new(Vec::new());
-/// Threads that have had their last turn, and may not have given back their stack yet.
+/// Threads that have had their last turn but may not have released their stack yet.
 static LEAVING: Mutex<Vec<i32>> = Mutex::new(Vec::new());
 
-/// The first thread has the first turn.
-pub unsafe fn begin() {
+/// Connects to the simulator and gives the calling thread the first turn. Only the first call has an effect.
+pub unsafe extern "C" fn initialize() {
+    static WAS_TRIED: AtomicBool = AtomicBool::new(false);
+    if WAS_TRIED.swap(true, Relaxed) {
+        return;
+    }
+    let Some(seed) = simulator::connect() else { return };
+    luck::seed(seed);
+    pthread_atfork(0, 0, scheduler::leave);
     pthread_key_create(KEY.as_ptr(), end);
     let me = Box::into_raw(Box::default());
     scheduler::give_turn(me);
@@ -49,11 +56,11 @@ unsafe extern "C" fn end(rounds: Pointer) {
     }
 }
 
-/// Where the next stack lies must not depend on how quickly others were given back.
+/// Waits for exiting threads to disappear, so that the next stack's address does not depend on their timing.
 unsafe fn await_leavers() {
     for id in LEAVING.lock().unwrap().drain(..) {
         while tgkill(luck::getpid(), id, 0) == 0 {
-            crate::clock::usleep(10);
+            original!(usleep(u32) -> i32)(10);
         }
     }
 }
@@ -61,7 +68,7 @@ unsafe fn await_leavers() {
 #[no_mangle]
 pub unsafe extern "C" fn pthread_create(id: *mut usize, how: Pointer, routine: Routine, argument: Pointer) -> i32 {
     let create = original!(pthread_create(*mut usize, Pointer, Routine, Pointer) -> i32);
-    simulator::connect(); // another library may start threads before ours is initialised
+    initialize(); // another library may start threads before this one is initialized
     if !scheduler::has_turn() {
         return create(id, how, routine, argument);
     }
@@ -84,7 +91,7 @@ replace! {
         }
         pthread_join(id, result)
     }
-    // Whoever waits for a file does so at the address of its own thread.
+    // A thread that waits for a file uses its own id as the wait address.
     fn pthread_kill(id: usize, signal: i32) -> i32 {
         scheduler::wake(id, usize::from(signal != 0));
         pthread_kill(id, signal)

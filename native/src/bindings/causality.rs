@@ -1,4 +1,4 @@
-//! Causal pasts and conflicts, as Python sees them.
+//! Python bindings for causal pasts and conflicts.
 
 use numpy::{IntoPyArray, PyArray1, PyReadonlyArray2, PyReadwriteArray2};
 use pyo3::prelude::*;
@@ -7,13 +7,13 @@ use super::{are_below, chains, check, table, Clocks, Integers, Lanes};
 use crate::conflicts::conflicts;
 use crate::precedence;
 
-/// What comes before what.
+/// A precedence graph over rows.
 #[pyclass(frozen)]
 pub struct Precedence(precedence::Precedence);
 
 #[pymethods]
 impl Precedence {
-    /// Of so many rows, by edges of several kinds: where they begin, and where they end.
+    /// Builds a graph of `rows` rows from (sources, targets) columns.
     #[new]
     fn new(py: Python<'_>, rows: usize, edges: Vec<(Integers<'_>, Integers<'_>)>) -> PyResult<Self> {
         let mut kinds = Vec::new();
@@ -26,12 +26,12 @@ impl Precedence {
         Ok(Self(py.detach(|| precedence::Precedence::new(rows, &kinds))))
     }
 
-    /// The rows along all edges, without those on cycles and behind them.
+    /// Returns the rows in topological order, without those on a cycle or reachable from one.
     fn order<'py>(&self, py: Python<'py>) -> Bound<'py, PyArray1<i64>> {
         PyArray1::from_iter(py, self.0.order().iter().map(|&row| i64::from(row)))
     }
 
-    /// Writes how many rows of each chain are in the past of each row, itself included, into an array of zeros.
+    /// Writes the vector clock of each row, including the row itself, into an array of zeros.
     fn clocks(&self, py: Python<'_>, lanes: Lanes<'_>, mut clocks: PyReadwriteArray2<'_, i32>) -> PyResult<()> {
         let (chains, clocks) = (chains(&lanes)?, clocks.as_slice_mut()?);
         check(chains.spots.len() == self.0.rows() && clocks.len() == chains.spots.len() * chains.count)?;
@@ -40,8 +40,7 @@ impl Precedence {
     }
 }
 
-/// The reads that passed over a write, by number, and the rows of these writes. `reads` has three numbers for each, `writes`
-/// two.
+/// Returns the read indices and write rows found by `conflicts`. `reads` has three columns, and `writes` has two.
 #[pyfunction]
 #[allow(clippy::type_complexity)] // two arrays
 pub fn causal_conflicts<'py>(

@@ -1,4 +1,4 @@
-//! What reads of collections showed, as Python sees it: values and their numbers go in, and arrays come back.
+//! Python bindings for matching the elements that reads of a collection returned.
 
 use numpy::{Element, IntoPyArray};
 use pyo3::prelude::*;
@@ -7,13 +7,13 @@ use pyo3::types::{PyInt, PyTuple};
 use super::{are_below, check, Integers, Lists};
 use crate::collections::places;
 
-/// So many objects stay in the first cache of the processor.
+/// The number of Python objects per batch, small enough to stay in the L1 cache.
 const BATCH: usize = 256;
 
-/// Where each element of each answer stands among what was added, and where those of each answer begin, with the end.
+/// Returns the index in `added` of each element of each result, and the offsets that delimit the results.
 ///
-/// What was added, and answers, are numbers of values; an answer is a tuple, or None for nothing. None where something is no
-/// integer of 64 bits, or was never added, or added twice, or shown twice by one answer.
+/// `added` and `answers` are indices into `values`. A result is a tuple, or None if it is empty. Returns None if an
+/// element is not a 64-bit integer, was never added, was added twice, or occurs twice in one result.
 #[pyfunction]
 pub fn element_places<'py>(
     py: Python<'py>,
@@ -24,7 +24,7 @@ pub fn element_places<'py>(
     elements(py, values, added.as_slice()?, answers.as_slice()?, i64::from)
 }
 
-/// The same, but each element is told by its number in `values`.
+/// Works like `element_places`, but returns each element's index in `values`.
 #[pyfunction]
 pub fn element_codes<'py>(
     py: Python<'py>,
@@ -56,9 +56,9 @@ fn elements<'py, Told: Element>(
     Ok(found.map(|(places, starts)| (places.into_pyarray(py), starts.into_pyarray(py))))
 }
 
-/// Each as an integer; None where it or one near it is none, as a bool is here.
+/// Converts objects to integers. Yields None for a whole batch if one of them is not an exact int (a bool is not).
 ///
-/// Objects lie all over the memory. The types of a batch are looked at in one loop, so that the processor waits for many at once.
+/// The objects are scattered in memory. Checking the types of a batch in one loop overlaps the cache misses.
 fn integers<'a, 'py, Values: Iterator<Item = Borrowed<'a, 'py, PyAny>>>(
     mut values: Values,
 ) -> impl Iterator<Item = Option<i64>> + use<'a, 'py, Values> {

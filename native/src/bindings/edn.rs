@@ -1,10 +1,10 @@
-//! Plain EDN as JSON, as Python sees it: text goes in, text comes back.
+//! Python bindings for converting plain EDN to JSON.
 
 use pyo3::prelude::*;
 
 use crate::edn::as_json;
 
-/// One JSON array with all forms of this text; None where one of them is not plain, or has no end.
+/// Returns a JSON array of all forms in `text`, or None if one of them is not plain or is incomplete.
 #[pyfunction]
 pub fn edn_as_json(text: &str) -> Option<String> {
     as_json(text)

@@ -1,4 +1,4 @@
-//! Plain events as columns, as Python sees it.
+//! Python bindings for parsing plain events into columns.
 
 use bytemuck::cast_slice;
 use numpy::{IntoPyArray, PyArray1, PyReadonlyArray1};
@@ -12,7 +12,7 @@ use crate::events::{Columns, Notation, Reader};
 
 type Bytes<'py> = Bound<'py, PyBytes>;
 
-/// Distinct values in JSON, each with a code.
+/// An intern table of JSON texts.
 #[pyclass]
 pub struct Texts(texts::Texts);
 
@@ -31,12 +31,12 @@ impl Texts {
         self.0.code(text.as_bytes())
     }
 
-    /// Maps with these names in this order may be read.
+    /// Accepts maps that have these keys in this order.
     fn know(&mut self, names: &str) {
         self.0.maps.insert(names.into());
     }
 
-    /// One JSON array with the values of these codes; null for ABSENT.
+    /// Returns a JSON array of the values with these codes, with null for ABSENT.
     fn array<'py>(&self, codes: PyReadonlyArray1<'py, i64>) -> Bytes<'py> {
         let mut json = vec![b'['];
         for &code in codes.as_array() {
@@ -49,7 +49,7 @@ impl Texts {
         PyBytes::new(codes.py(), &json)
     }
 
-    /// What each value is: 1 true or false, 2 a pair, 3 a pair that ends in null, 0 anything else.
+    /// Classifies each value: 1 for a boolean, 2 for a pair, 3 for a pair that ends in null, and 0 otherwise.
     fn shapes<'py>(&self, py: Python<'py>) -> Bound<'py, PyArray1<i8>> {
         let shape = |text| match halves(text) {
             Some((_, second)) => 2 + i8::from(second == b"null"),
@@ -58,7 +58,7 @@ impl Texts {
         (0..self.0.list.count()).map(|code| shape(self.0.list.get(code))).collect::<Vec<_>>().into_pyarray(py)
     }
 
-    /// For each code from `begin` to before `end`, those of a key and a value: a pair has both, all else is a value.
+    /// Returns a key code and a value code for each code in `begin..end`. Only a pair has a key.
     fn split<'py>(&mut self, py: Python<'py>, begin: usize, end: usize) -> Bytes<'py> {
         let (mut codes, mut batch) = (Vec::with_capacity(2 * (end - begin)), List::default());
         for code in begin..end {
@@ -74,7 +74,7 @@ impl Texts {
     }
 }
 
-/// The rows of invocations and of their completions; None where clients do not take turns.
+/// Returns the rows of invocations and their completions, or None if a client does not alternate between them.
 #[pyfunction]
 pub fn pair_in_turn<'py>(
     process: PyReadonlyArray1<'py, i32>,
@@ -85,10 +85,10 @@ pub fn pair_in_turn<'py>(
     Some(in_turn(events, &clients.as_array().to_vec())?.map(|rows| rows.into_pyarray(kind.py())))
 }
 
-/// How many bytes and lines were read; the arrays of `Columns` in their order; the rows that have errors, and these.
+/// The bytes and lines read, the arrays of `Columns` in order, the rows with errors, and those errors.
 type Coded<'py> = (usize, i64, Vec<Bytes<'py>>, Vec<usize>, Bytes<'py>);
 
-/// The plain lines of a text from a byte on, where the line has that number. `Reader` says what the rest means.
+/// Parses the plain lines of `text` from `start`, a (byte offset, line number). See `Reader` for the other arguments.
 #[pyfunction]
 pub fn code_lines<'py>(
     py: Python<'py>,
@@ -104,7 +104,7 @@ pub fn code_lines<'py>(
         "json-item" => Notation::JsonItem,
         "edn" => Notation::Edn,
         "log" => Notation::Log,
-        _ => return Err(PyValueError::new_err("no such notation")),
+        _ => return Err(PyValueError::new_err(format!("unknown notation '{notation}'"))),
     };
     let tables = tables.each_mut().map(|table| &mut table.0);
     let mut reader =

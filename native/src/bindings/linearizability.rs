@@ -1,4 +1,4 @@
-//! The search for linearizations, as Python sees it.
+//! Python bindings for the linearizability search.
 
 use std::sync::Arc;
 
@@ -9,17 +9,17 @@ use pyo3::prelude::*;
 use super::Integers;
 use crate::linearizability::{search, search_all, Cells, Deed, Form, Found, Memo, Shard, Shifts, Sums, Table};
 
-/// The forms, beginnings and ends of a shard's operations, and how many configurations may be looked at.
+/// A subhistory's signatures, invocations and completions, and its step limit.
 pub type Columns<'py> = (Integers<'py>, Integers<'py>, Integers<'py>, u64);
-/// A linearization or None; steps; the operation that is stuck, or None; whether decided; the
-/// states in which configurations were stuck.
+/// The fields of `SearchResult`: order, steps, stuck, decided and ends.
 type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, u64, Option<u32>, bool, Vec<u32>);
 
-/// Searches every shard of an object that is made of cells, in parallel, without the interpreter.
+/// Searches each subhistory of a register or key-value map in parallel, without holding the GIL.
 ///
-/// `forms` are (deed, first operand, second operand, answer, optional) with deed 0 to read, 1 to write, 2 to compare and
-/// set, 3 to append, 4 to do what is impossible; values are numbers, of which 0 is null, 1 is false and 2 is true. `cell` is what a cell holds at first
-/// and what an absent one reads as. `texts` has the string of every value that is one, where something is appended.
+/// `forms` are (kind, first operand, second operand, result, optional). The kind is 0 for read, 1 for write, 2 for
+/// compare-and-set, 3 for append and 4 for an impossible operation. Values are codes: 0 is null, 1 is false and 2 is
+/// true. `cell` is (initial value, value read from an absent key). If the history has appends, `texts` holds the text
+/// of each string value.
 #[pyfunction]
 pub fn search_cells<'py>(
     py: Python<'py>,
@@ -37,7 +37,7 @@ pub fn search_cells<'py>(
     Ok(found.into_iter().map(|each| answer(py, each)).collect())
 }
 
-/// Likewise of an object that is made of so many sums; see `Shifts` for `forms`.
+/// Searches each subhistory of an object made of `count` sums in parallel. See `Shifts` for `forms`.
 #[pyfunction]
 pub fn search_sums<'py>(
     py: Python<'py>,
@@ -52,8 +52,8 @@ pub fn search_sums<'py>(
     Ok(found.into_iter().map(|each| answer(py, each)).collect())
 }
 
-/// Searches every shard of any other object, from any of the states `starts`; `step` gives the states that may follow, and
-/// is asked once per question.
+/// Searches each subhistory with a Python model, from any state in `starts`. `step` returns the successor states, and
+/// is called once per distinct state and signature.
 #[pyfunction]
 pub fn search_model<'py>(
     py: Python<'py>,
@@ -83,7 +83,7 @@ fn form((deed, first, second, answer, optional): (u8, u32, u32, u32, bool)) -> P
         2 => Deed::Cas { old: first, new: second },
         3 => Deed::Append { value: first },
         4 => Deed::Impossible,
-        _ => return Err(PyValueError::new_err(format!("a cell knows no deed {deed}"))),
+        _ => return Err(PyValueError::new_err(format!("unknown register operation {deed}"))),
     };
     Ok(Form { deed, answer, optional })
 }

@@ -1,4 +1,4 @@
-//! What Python sees: arrays go in as they are, and come back without a copy.
+//! The Python bindings. NumPy arrays are passed in and out without copying.
 
 use numpy::{PyArray1, PyReadonlyArray1, PyReadonlyArray2, PyUntypedArrayMethods};
 use pyo3::exceptions::PyValueError;
@@ -19,10 +19,10 @@ pub mod views;
 
 type Integers<'py> = PyReadonlyArray1<'py, i64>;
 type Narrow<'py> = PyReadonlyArray1<'py, i32>;
-/// Lists of numbers, one after the other, and where each begins, with the end.
+/// Concatenated lists of numbers, and the offsets that delimit them.
 type Lists<'py, T> = (Bound<'py, PyArray1<T>>, Bound<'py, PyArray1<i64>>);
 type Clocks<'py> = PyReadonlyArray2<'py, i32>;
-/// The chain of each row, its place there, and how many chains there are.
+/// The chain of each row, its index in that chain, and the number of chains.
 type Lanes<'py> = (Integers<'py>, Integers<'py>, usize);
 
 fn table<'a, const N: usize>(numbers: &'a PyReadonlyArray2<'_, i64>) -> PyResult<&'a [[i64; N]]> {

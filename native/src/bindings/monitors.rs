@@ -1,4 +1,4 @@
-//! Linearizability without a search, as Python sees it.
+//! Python bindings for the linearizability monitors.
 
 use numpy::{IntoPyArray, PyArray1, PyReadonlyArray1};
 use pyo3::exceptions::PyKeyError;
@@ -8,15 +8,17 @@ use super::{are_below, check, Integers, Narrow};
 use crate::monitors::history::{decide, History, Verdict};
 use crate::monitors::ALGORITHMS;
 
-/// What was given, likewise, and answered; see `monitors::history`.
+/// The encoded first arguments, second arguments and results; see `monitors::history`.
 type Told<'py> = (Narrow<'py>, Narrow<'py>, Narrow<'py>);
-/// The places where operations began and ended, and which of them failed.
+/// The invocation positions, the completion positions, and whether each operation failed.
 type Spans<'py> = (Integers<'py>, Integers<'py>, PyReadonlyArray1<'py, bool>);
-/// Rows, and the one that ended with the first impossible event; neither where the algorithm leaves it open.
+/// The rows of an order or core, and the row whose completion is the first impossible event.
 type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
 
-/// Decides every object without the interpreter: (order, None), (core, event) or (None, None) for each; None for an
-/// order that the object does not follow, which only a wrong algorithm finds.
+/// Runs a monitor on each object without holding the GIL.
+///
+/// Each result is (order, None) if upheld, (core, event) if refuted, or (None, None) if undecided. It is None if the
+/// order failed validation, which indicates a bug in the monitor.
 #[pyfunction]
 pub fn decide_directly<'py>(
     py: Python<'py>,

@@ -1,4 +1,4 @@
-//! Strings that were put together, as Python sees them.
+//! Python bindings for splitting strings into their parts.
 
 use numpy::IntoPyArray;
 use pyo3::prelude::*;
@@ -7,7 +7,7 @@ use pyo3::types::{PyString, PyTuple};
 use super::{are_below, check, Integers, Lists};
 use crate::parts::split;
 
-/// `parts::split` of strings, all of which are told by their numbers in `values`; None where one is no string.
+/// Runs `parts::split` on strings given as indices into `values`. Returns None if one of them is not a string.
 #[pyfunction]
 pub fn split_texts<'py>(
     py: Python<'py>,

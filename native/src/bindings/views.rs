@@ -1,4 +1,4 @@
-//! Views, as Python sees them.
+//! Python bindings for view saturation.
 
 use numpy::{IntoPyArray, PyArray1, PyReadonlyArray2};
 use pyo3::prelude::*;
@@ -7,14 +7,14 @@ use super::{are_below, chains, check, table, Clocks, Integers, Lanes};
 use crate::views::{search, Layout, Reader};
 use crate::writers::Writers;
 
-/// Pairs (three numbers for each), and the clash, if there is one.
+/// The derived edges (three numbers each), and the edge that closes a cycle, if any.
 type Answer<'py> = (Bound<'py, PyArray1<i64>>, Option<[i64; 3]>);
 
-/// Saturates the views of readers, up to the first that has no order.
+/// Saturates each reader's view, and stops after the first that has a conflict.
 ///
-/// `reads` has two numbers for each (key, source), those of a row begin at `first_read`; `writes` two (row, key); keys are
-/// below `keys`. `readers` has the rows of all of them, in order, with where those of each begin, and the key that each is
-/// about, or -1; `clocks` is None where the model gives a row no more than its place in its session.
+/// `reads` holds (key, source) pairs and the offset of each row's reads. `writes` holds (row, key) pairs. Keys are
+/// below `keys`. `readers` holds the concatenated rows of all readers, their offsets, and each reader's key or -1.
+/// `clocks` is None if the consistency model gives only session order.
 #[pyfunction]
 #[pyo3(signature = (lanes, previous, clocks, reads, writes, keys, readers))]
 #[allow(clippy::too_many_arguments)] // the columns of a table
@@ -54,7 +54,7 @@ pub fn causal_views<'py>(
     Ok(found.into_iter().map(told).collect())
 }
 
-/// Whether these are the places where the parts of so many begin, and the end.
+/// Returns whether `first` holds ascending offsets from 0 to `count`.
 fn is_partition(first: &[i64], count: usize) -> bool {
     first.first() == Some(&0)
         && first.last() == Some(&(count as i64))

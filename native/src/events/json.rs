@@ -1,4 +1,4 @@
-//! A plain event in JSON.
+//! Parses a plain event in JSON.
 
 use rustc_hash::FxHashSet;
 
@@ -38,7 +38,7 @@ impl<'a> Rest<'a> {
         self.take(self.0.iter().position(|&byte| !is_wanted(byte)).unwrap_or(self.0.len()))
     }
 
-    /// What follows the space that is skipped.
+    /// Skips whitespace and returns the next byte.
     fn peek(&mut self) -> Option<u8> {
         while let [b' ' | b'\t', rest @ ..] = self.0 {
             self.0 = rest;
@@ -75,7 +75,7 @@ impl<'a> Rest<'a> {
         self.expect(b']')
     }
 
-    /// One without lists or maps in it, whose names are known in that order.
+    /// Reads a flat map whose sequence of keys is in `known`.
     fn map(&mut self, known: &FxHashSet<Vec<u8>>, json: &mut Vec<u8>) -> Option<()> {
         let mut names = Vec::with_capacity(64);
         while names.is_empty() || self.peek()? == b',' {
@@ -98,7 +98,7 @@ impl<'a> Rest<'a> {
             return Some(());
         }
         let mut strings = serde_json::Deserializer::from_slice(self.0).into_iter::<String>();
-        serde_json::to_writer(json, &strings.next()?.ok()?).ok()?; // with no more escapes than it needs
+        serde_json::to_writer(json, &strings.next()?.ok()?).ok()?; // normalizes the escapes
         self.take(strings.byte_offset());
         Some(())
     }

@@ -1,16 +1,16 @@
-//! A plain event in Jepsen's log; `histories/formats/jepsen_log.py` shows its forms.
+//! Parses a plain event in a Jepsen log. `histories/formats/jepsen_log.py` describes the format.
 
 use super::{Event, Field, DEPTH_MAX};
 use crate::edn::take_value;
 
 pub enum Message<'a> {
-    /// What stands where an event would.
+    /// The part of the line that should hold an event.
     Event(&'a [u8]),
-    /// That of another logger.
+    /// A message from another logger.
     Other,
 }
 
-/// What a line says; None where that takes a closer look.
+/// Classifies a line. Returns None if it must be left to the Python reader.
 pub fn message(line: &[u8]) -> Option<Message<'_>> {
     let digits = line.iter().position(|byte| !byte.is_ascii_digit())?;
     if line[0] == b':' || !line[digits].is_ascii() || (digits > 0 && line[digits] <= b' ') {
@@ -52,7 +52,7 @@ pub(super) fn read(message: &[u8], event: &mut Event) -> Option<()> {
     }
 }
 
-/// What follows the space that a text begins with; None where there is none.
+/// Skips leading whitespace. Returns None if there is none.
 fn after_gap(text: &[u8]) -> Option<&[u8]> {
     text.first()?.is_ascii_whitespace().then(|| text.trim_ascii_start())
 }

@@ -1,8 +1,8 @@
-//! Lines with a plain event each, as columns. A line that is anything else is left to the readers in Python.
+//! Parses lines of plain events into columns. Any other line is left to the Python readers.
 //!
-//! A plain event has the usual fields alone, and in them whole numbers, strings, null, true, false and lists of these. Whatever
-//! its notation, a value is written as the JSON that Python would write, so that equal values are equal texts. In JSON the value
-//! may be a flat map, too.
+//! A plain event has only the standard fields, whose values are integers, strings, null, booleans or lists of these. In
+//! JSON the value may also be a flat map. In every notation, a value is normalized to the JSON that Python would write,
+//! so that equal values have equal text.
 
 use std::ops::Range;
 
@@ -16,7 +16,7 @@ use texts::{List, Texts, BATCH};
 
 pub const ABSENT: i32 = -1;
 const NO_TIME: i64 = i64::MIN;
-/// As deep as a transaction that reads lists.
+/// The maximum nesting of a value, enough for a transaction that reads lists.
 const DEPTH_MAX: usize = 3;
 const VALUES: usize = 4;
 const INVOKE: u8 = 0;
@@ -67,7 +67,7 @@ impl Field {
     }
 }
 
-/// The fields of one line: their values one after the other, and where each stands.
+/// The fields of one line: their concatenated JSON values, and the range of each.
 #[derive(Default)]
 struct Event {
     json: Vec<u8>,
@@ -75,7 +75,7 @@ struct Event {
 }
 
 impl Event {
-    /// Give a field what `read` writes; None where it has a value already.
+    /// Sets a field to the JSON that `read` writes. Returns None if the field was already set.
     fn set(&mut self, field: Field, read: impl FnOnce(&mut Vec<u8>) -> Option<()>) -> Option<()> {
         let begin = self.json.len();
         read(&mut self.json)?;
@@ -90,7 +90,7 @@ impl Event {
         self.get(field).filter(|text| text[0] != b'n')
     }
 
-    /// NO_TIME where there is none; None where it is no number.
+    /// Returns NO_TIME if the field is missing or null, and None if it is not a number.
     fn number(&self, field: Field) -> Option<i64> {
         match self.unless_null(field) {
             None => Some(NO_TIME),
@@ -112,42 +112,42 @@ impl Event {
     }
 }
 
-/// The number of so few digits that it has 63 bits.
+/// Parses decimal digits. The caller guarantees that the number fits into 63 bits.
 fn natural(digits: &[u8]) -> Option<i64> {
     digits.iter().try_fold(0, |sum, digit| digit.is_ascii_digit().then(|| 10 * sum + i64::from(digit - b'0')))
 }
 
 #[derive(Default)]
 pub struct Columns {
-    /// Of processes, actions, sessions and nodes.
+    /// The codes of processes, actions, sessions and nodes.
     pub names: [Vec<i32>; 4],
     pub keys: Vec<i32>,
     pub values: Vec<i32>,
     pub kinds: Vec<u8>,
     pub times: Vec<i64>,
     pub lines: Vec<i64>,
-    /// Of those events that have one.
+    /// The `index` field, only of the events that have one.
     pub indices: Vec<i64>,
     pub rows_with_errors: Vec<usize>,
-    /// In JSON, with commas between them.
+    /// The errors as comma-separated JSON.
     pub errors: Vec<u8>,
 }
 
 pub struct Reader<'a> {
     pub notation: Notation,
-    /// Whether `upheld/answer` makes an event ok with that value, as in Jepsen's formats.
+    /// Whether `upheld/answer` turns an event into an ok with that value, as in Jepsen's formats.
     pub answers: bool,
-    /// Whether a failed cas is ok with the result false.
+    /// Whether a failed cas counts as an ok with the result false.
     pub observes: bool,
-    /// Of processes, actions, sessions, nodes, and of keys and values.
+    /// The intern tables for processes, actions, sessions, nodes, and keys and values.
     pub tables: [&'a mut Texts; 5],
     pub columns: Columns,
-    /// Keys and values in turn, which wait for their codes.
+    /// Alternating keys and values that have not been interned yet.
     pub waiting: List,
 }
 
 impl Reader<'_> {
-    /// Read up to the first line that is not plain or has no end; how many bytes and lines that were.
+    /// Reads up to the first line that is not plain or not terminated. Returns the number of bytes and lines read.
     pub fn read(&mut self, text: &[u8], first: i64) -> (usize, i64) {
         let (mut begin, mut number, mut event) = (0, first, Event::default());
         for end in memchr::memchr_iter(b'\n', text) {
@@ -188,7 +188,7 @@ impl Reader<'_> {
         self.add(event, number)
     }
 
-    /// Add it, or nothing where a field asks for a closer look.
+    /// Appends an event to the columns. Returns None and appends nothing if a field needs the Python reader.
     fn add(&mut self, event: &Event, line: i64) -> Option<()> {
         let is_string = |text: &[u8]| text[0] == b'"';
         let is_name = |text: &[u8]| matches!(text[0], b'"' | b'-' | b'0'..=b'9');

@@ -1,4 +1,4 @@
-//! Distinct values as the JSON that they are, each with a code.
+//! Interns values by their JSON text.
 
 use std::hash::Hasher;
 use std::hint::black_box;
@@ -7,12 +7,12 @@ use rustc_hash::FxHasher;
 
 use super::ABSENT;
 
-/// So many texts are looked for at once.
+/// The number of texts looked up in one batch.
 pub const BATCH: usize = 256;
-/// A table with no more slots stays in the processor's cache.
+/// The largest number of slots that still fits into the CPU cache.
 const CACHED: usize = 1 << 14;
 
-/// Texts, one after the other.
+/// Byte strings in one flat buffer.
 pub struct List {
     bytes: Vec<u8>,
     bounds: Vec<usize>,
@@ -47,11 +47,11 @@ struct Slot {
 
 const FREE: Slot = Slot { hash: 0, code: ABSENT };
 
-/// A hash table with linear probing, which can be asked for many texts at once.
+/// An intern table with linear probing and batched lookups.
 pub struct Texts {
-    /// In the order in which they were met: the place of each is its code.
+    /// The texts in order of first occurrence. A text's code is its index.
     pub list: List,
-    /// The names of maps, one after the other, in the one order that they have in these texts.
+    /// The accepted key sequences of maps, concatenated. Each set of keys has only one accepted order.
     pub maps: rustc_hash::FxHashSet<Vec<u8>>,
     slots: Vec<Slot>,
 }
@@ -67,10 +67,10 @@ impl Texts {
         self.code_of(text, hash(text))
     }
 
-    /// Take all texts out of a batch, and give their codes; an empty one has ABSENT.
+    /// Empties a batch and returns the codes of its texts. An empty text gets ABSENT.
     ///
-    /// In a large table each would wait for memory three times: for its slot, its bounds and its bytes. So these are touched
-    /// first, in loops whose loads do not depend on each other and are waited for together.
+    /// In a large table each lookup has three cache misses: slot, bounds and bytes. These are prefetched in loops with
+    /// independent loads, so that the misses overlap.
     pub fn drain(&mut self, batch: &mut List) -> Vec<i32> {
         let texts = (0..batch.count()).map(|place| batch.get(place));
         let hashes: Vec<u32> = texts.clone().map(hash).collect();
@@ -105,7 +105,7 @@ impl Texts {
         hash as usize & (self.slots.len() - 1)
     }
 
-    /// The slot that has it, or the free one where it belongs.
+    /// Returns the matching slot, or the free slot where the text belongs.
     fn find(&self, hash: u32, is_it: impl Fn(usize) -> bool) -> usize {
         let mut at = self.home(hash);
         loop {
@@ -133,7 +133,7 @@ fn hash(text: &[u8]) -> u32 {
     hasher.finish() as u32
 }
 
-/// The items of a list that has two.
+/// Splits a JSON array of exactly two items.
 pub fn halves(text: &[u8]) -> Option<(&[u8], &[u8])> {
     let items = text.strip_prefix(b"[")?.strip_suffix(b"]")?;
     let (mut depth, mut is_quoted, mut is_escaped, mut comma) = (0, false, false, None);

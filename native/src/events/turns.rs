@@ -1,13 +1,13 @@
-//! Which completion belongs to which invocation, where nothing about that is unusual.
+//! Fast path for pairing invocations with completions.
 
 use super::{INFO, INVOKE};
 
 const IDLE: usize = usize::MAX;
 const GAVE_UP: usize = usize::MAX - 1;
 
-/// The rows in which clients invoke, and for each that of its completion or -1.
+/// Returns the rows of client invocations, and for each the row of its completion or -1.
 ///
-/// None unless each invokes and completes in turn, and does nothing after an info.
+/// Returns None unless each client alternates invocations and completions, and stops after an info event.
 pub fn in_turn(events: impl Iterator<Item = (usize, u8)>, clients: &[bool]) -> Option<[Vec<i64>; 2]> {
     let (mut open, mut begins, mut ends) = (vec![IDLE; clients.len()], Vec::new(), Vec::new());
     for (row, (process, kind)) in (0..).zip(events).filter(|(_, (process, _))| clients[*process]) {

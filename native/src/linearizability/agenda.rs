@@ -1,8 +1,8 @@
-//! What waits to be looked at, the most promising first.
+//! The priority queue of the best-first search.
 
 use std::collections::BTreeMap;
 
-/// Whatever promises the same is taken last in, first out.
+/// A max-priority queue. Items of equal priority are taken last in, first out.
 pub struct Agenda<T> {
     waiting: BTreeMap<i64, Vec<T>>,
 }
@@ -16,14 +16,14 @@ impl<T> Agenda<T> {
         self.waiting.entry(promise).or_default().push(what);
     }
 
-    /// The most promising; None where nothing waits.
+    /// Returns the item with the highest priority, if any.
     pub fn best(&mut self) -> Option<&mut T> {
         self.waiting.last_entry().and_then(|alike| alike.into_mut().last_mut())
     }
 
-    /// Take the most promising out.
+    /// Removes and returns the item with the highest priority.
     pub fn take(&mut self) -> T {
-        let mut alike = self.waiting.last_entry().expect("something waits");
+        let mut alike = self.waiting.last_entry().expect("the agenda is not empty");
         let best = alike.get_mut().pop().expect("an entry is never empty");
         if alike.get().is_empty() {
             alike.remove();
@@ -31,7 +31,7 @@ impl<T> Agenda<T> {
         best
     }
 
-    /// The same by other promises; what promises the same stays in its order.
+    /// Recomputes all priorities. Items of equal priority keep their order.
     pub fn arranged(self, promise: impl Fn(&T) -> i64) -> Self {
         let mut agenda = Agenda::new();
         self.waiting.into_values().flatten().for_each(|what| agenda.add(promise(&what), what));

@@ -1,10 +1,10 @@
-//! Sets of slots: one word where at most 64 operations are open at once, more words where there are more.
+//! Bit sets of slots: one word for up to 64 concurrent operations, and more words beyond that.
 
 use std::hash::Hash;
 
 /// A set of small numbers.
 pub trait Bits: Clone + Eq + Hash {
-    /// The empty set, for numbers below `width`.
+    /// Returns an empty set for numbers below `width`.
     fn empty(width: usize) -> Self;
     fn has(&self, slot: usize) -> bool;
     fn insert(&mut self, slot: usize);

@@ -1,4 +1,4 @@
-//! Registers and key-value maps: a state is the number of a value.
+//! The native model of registers and key-value maps. A state is the code of a value.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use super::Model;
 
-/// The value of an absent cell.
+/// The value of an absent key.
 pub const NULL: u32 = 0;
 pub const FALSE: u32 = 1;
 pub const TRUE: u32 = 2;
-/// The answer of an operation that may have any.
+/// A result that matches anything.
 pub const ANY: u32 = u32::MAX;
 
-/// What an operation does to a cell.
+/// An operation on a register.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deed {
     Read,
@@ -27,11 +27,11 @@ pub enum Deed {
     Append {
         value: u32,
     },
-    /// Nothing that a cell can do.
+    /// An operation that no register supports.
     Impossible,
 }
 
-/// One form: a deed, its answer, and whether it may as well have had no effect.
+/// An operation signature: its kind, its result, and whether it may also have had no effect.
 #[derive(Clone, Copy, Debug)]
 pub struct Form {
     pub deed: Deed,
@@ -39,12 +39,12 @@ pub struct Form {
     pub optional: bool,
 }
 
-/// What all cells of a history have in common.
+/// The data shared by all registers of a history.
 pub struct Table {
     pub forms: Vec<Form>,
-    /// What an absent cell reads as.
+    /// The value that a read of an absent key returns.
     pub absent_reads: u32,
-    /// The text of each value that is a string; needed only where something is appended.
+    /// The text of each string value. Only needed if the history has appends.
     pub texts: Vec<Option<String>>,
     numbers: HashMap<String, u32>,
 }
@@ -57,7 +57,7 @@ impl Table {
     }
 }
 
-/// One cell. Strings that appending makes are numbered as they come up.
+/// The model of one register. Strings created by appends get new codes on demand.
 pub struct Cells {
     table: Arc<Table>,
     made: Vec<String>,
@@ -70,7 +70,7 @@ impl Cells {
         Cells { table, made: Vec::new(), made_numbers: HashMap::new(), appended: HashMap::new() }
     }
 
-    /// The state and the answer; None where the deed is impossible.
+    /// Returns the next state and the result, or None if the operation is impossible.
     #[inline]
     fn act(&mut self, state: u32, deed: Deed) -> Option<(u32, u32)> {
         let held = if state == NULL { self.table.absent_reads } else { state };

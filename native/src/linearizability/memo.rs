@@ -1,9 +1,9 @@
-//! A model that somebody else knows, asked once per distinct question.
+//! Memoizes an external model, so that it is called once per distinct state and signature.
 
 use super::used::Map;
 use super::Model;
 
-/// Remembers the answers of `ask`.
+/// A model that caches the results of `ask`.
 pub struct Memo<F> {
     ask: F,
     known: Map<(u32, u32), (u32, u32)>,

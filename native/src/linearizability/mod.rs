@@ -1,5 +1,7 @@
-//! The search for a linearization. Its definition is its twin in Python (`checkers/linearizability/search.py`), which
-//! says why each rule is sound; this one looks at the same configurations in the same order, with small integers.
+//! The search for a linearization.
+//!
+//! The reference implementation, `checkers/linearizability/search.py`, explains why each rule is sound. This version
+//! visits the same configurations in the same order, with states and signatures encoded as small integers.
 
 mod agenda;
 mod bits;
@@ -19,41 +21,41 @@ pub use parallel::{in_parallel, search_all};
 pub use search::search;
 pub use sums::{Shifts, Sums};
 
-/// Where a pending operation ends.
+/// The completion position of a pending operation.
 pub const NEVER: i64 = i64::MAX;
 
-/// The operations of one object, in the order in which they began.
+/// A subhistory: the operations on one object, in invocation order.
 pub struct Shard {
-    /// The code of each operation's form; operations of one form are interchangeable.
+    /// The code of each operation's signature. Operations with the same signature are interchangeable.
     pub form: Vec<u32>,
-    /// Their places in real-time order; no two places of beginnings and ends are the same.
+    /// The position of each invocation in real-time order. Invocations and completions never share one.
     pub began: Vec<i64>,
-    /// Likewise; `NEVER` where pending.
+    /// The position of each completion, or `NEVER` if pending.
     pub ended: Vec<i64>,
-    /// How many configurations may be looked at.
+    /// The maximum number of configurations to visit.
     pub steps_max: u64,
 }
 
-/// What an object does, by the codes of states and forms.
+/// A sequential model over encoded states and signatures.
 pub trait Model {
-    /// What may go wrong in it.
+    /// The error that a step can fail with.
     type Fault;
 
-    /// Append to `after` every state in which an operation of this form can leave that state, none twice.
+    /// Appends to `after` each distinct state that an operation with this signature can lead to from `state`.
     fn step(&mut self, state: u32, form: u32, after: &mut Vec<u32>) -> Result<(), Self::Fault>;
 }
 
-/// What came of a search.
+/// The result of searching one subhistory.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Found {
-    /// A linearization, as places of operations in the shard; None where there is none, or none was found.
+    /// A linearization as operation indices, or None if none was found.
     pub order: Option<Vec<u32>>,
-    /// How many configurations were looked at.
+    /// The number of configurations visited.
     pub steps: u64,
-    /// None where there is an order; else the operation whose completion no configuration could pass.
+    /// The operation whose completion no configuration could pass, or None if there is an order.
     pub stuck: Option<u32>,
-    /// Whether everything was looked at; of an order, whether it held when it was replayed.
+    /// Without an order: whether the search was exhaustive. With one: whether it passed the replay.
     pub decided: bool,
-    /// The states in which configurations were stuck there; none where there is an order.
+    /// The states of the configurations that were stuck. Empty if there is an order.
     pub ends: Vec<u32>,
 }

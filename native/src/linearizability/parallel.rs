@@ -1,4 +1,4 @@
-//! Many shards at once: they are independent, so each goes to whichever thread is free.
+//! Searches independent subhistories in parallel. Each goes to the next free thread.
 
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use super::{search, Found, Model, Shard};
 
-/// Below so many operations another thread costs more than it saves.
+/// The minimum number of operations that justifies another thread.
 const WORTH_A_THREAD: usize = 20_000;
-/// How long the first thread sleeps between polls while it waits for others.
+/// The time that the calling thread sleeps between polls while it waits for the others.
 const PATIENCE: Duration = Duration::from_millis(2);
 
-/// Another thread was interrupted.
+/// The error with which a worker stops after an interrupt.
 pub struct Stopped;
 
-/// Never fails by itself, and can be stopped.
+/// Wraps an infallible model so that its search can fail with `Stopped`.
 struct Stoppable<M>(M);
 
 impl<M: Model<Fault = Infallible>> Model for Stoppable<M> {
@@ -27,7 +27,7 @@ impl<M: Model<Fault = Infallible>> Model for Stoppable<M> {
     }
 }
 
-/// What is found for each shard, in their order, each from the state `start`.
+/// Searches each subhistory from the state `start`, and returns the results in order.
 pub fn search_all<M: Model<Fault = Infallible>, E>(
     shards: &[Shard],
     pure: &[bool],
@@ -44,8 +44,9 @@ pub fn search_all<M: Model<Fault = Infallible>, E>(
     )
 }
 
-/// What `decide` says of each shard, in their order; all of them have so many operations. `poll` is called now and then, on the
-/// calling thread; where it fails, everything stops.
+/// Applies `decide` to each subhistory and returns the results in order. `operations` is their total size.
+///
+/// `poll` is called periodically on the calling thread. If it fails, all threads stop.
 pub fn in_parallel<S: Sync, T: Send, E>(
     shards: &[S],
     operations: usize,

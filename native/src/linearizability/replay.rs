@@ -1,9 +1,9 @@
-//! The proof that an order is one. It shares nothing with the search but the model.
+//! Validates a linearization by replay. It shares only the model with the search.
 
 use super::{Model, Shard, NEVER};
 
-/// Whether these operations, each with the state that it left, are every complete one once and no pending one twice, keep real
-/// time, and are possible one after the other. O(operations).
+/// Returns whether the (operation, next state) pairs contain each completed operation once and each pending one at most
+/// once, respect real time, and are accepted by the model. O(operations).
 pub fn follows<M: Model>(shard: &Shard, model: &mut M, start: u32, steps: &[(u32, u32)]) -> Result<bool, M::Fault> {
     let (mut left, mut after) = (vec![true; shard.form.len()], Vec::new());
     let (mut state, mut latest) = (start, i64::MIN);

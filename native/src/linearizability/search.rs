@@ -1,4 +1,4 @@
-//! The search itself: over configurations, the most promising first.
+//! Best-first search over configurations.
 
 use super::agenda::Agenda;
 use super::bits::Bits;
@@ -8,19 +8,22 @@ use super::visited::Visited;
 use super::window::Window;
 use super::{Found, Model, Shard};
 
-/// Levels passed without a choice are remembered this rarely.
+/// The interval at which levels without a choice are recorded as visited.
 const REMEMBER_EVERY: usize = 16;
-/// So many levels back other orders are tried before another pending operation is: in turn, since none is best everywhere.
+/// The number of levels to backtrack before using another pending operation. No value is best for all histories, so the
+/// search cycles through them.
 const PATIENCE: [i64; 3] = [16, 8, 4];
-/// After so many configurations it is the next one's turn, which lasts twice as long.
+/// The number of configurations before the first change of depth. Each later turn is twice as long.
 const FIRST_TURN: u64 = 1 << 15;
-/// So many configurations are looked at before the caller is asked whether to go on.
+/// The number of configurations between calls of `poll`.
 const POLL_EVERY: u64 = 1 << 12;
-/// No pending operation has to prove useful.
+/// Marks a missing state or trail index.
 const NOTHING: u32 = u32::MAX;
 
-/// Look for a linearization from any of the states `starts`; `pure` says by form what changes no state, `poll` is asked now
-/// and then whether to go on.
+/// Searches for a linearization from any state in `starts`.
+///
+/// `pure` marks the signatures that never change the state. `poll` is called periodically, and stops the search if it
+/// fails.
 pub fn search<M: Model>(
     shard: &Shard,
     pure: &[bool],
@@ -36,8 +39,8 @@ pub fn search<M: Model>(
     }
 }
 
-/// Where a search stands. `spent` is how many operations `used` holds, `last` the place in the trail of the last operation.
-/// `before` is the state before it where that was a pending one that still has to prove useful, else NOTHING.
+/// A node of the search. `spent` is the size of `used`, and `last` is the trail index of the last operation. If that
+/// operation is pending and has not yet proved useful, `before` is the state before it; otherwise it is NOTHING.
 #[derive(Clone)]
 struct Configuration<B> {
     level: usize,
@@ -49,8 +52,8 @@ struct Configuration<B> {
     last: u32,
 }
 
-/// A configuration in which something must be chosen, and what was chosen already. `spent` is how many pending operations what
-/// comes next has used.
+/// A choice point, with the next alternative to try. `spent` is the number of pending operations that this alternative
+/// uses in total.
 struct Frame<B> {
     at: Configuration<B>,
     spent: u32,
@@ -59,13 +62,12 @@ struct Frame<B> {
 }
 
 impl<B> Frame<B> {
-    /// How promising it is.
     fn promise(&self, patience: i64) -> i64 {
         self.at.level as i64 - patience * i64::from(self.spent)
     }
 }
 
-/// An operation that took effect, the state that it left, and the place of the one before it.
+/// A trail entry: an operation that took effect, the resulting state, and the index of the previous entry.
 struct Taken {
     operation: u32,
     state: u32,
@@ -86,11 +88,11 @@ struct Search<'a, B, M: Model> {
     without: Vec<u32>,
     steps: u64,
     deepest: usize,
-    /// The states in which configurations had to choose at the deepest level.
+    /// The states of the choice points at the deepest level.
     ends: Vec<u32>,
 }
 
-/// What comes of going on from a configuration.
+/// The result of advancing a configuration.
 enum Advance<B> {
     Choose(Configuration<B>),
     SeenBefore,
@@ -133,7 +135,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(self.not_found(true))
     }
 
-    /// None where everything was looked at in vain.
+    /// Searches from `root`. Returns None if the search is exhausted without a linearization.
     fn walk(&mut self, shard: &Shard, root: Configuration<B>) -> Result<Option<Found>, M::Fault> {
         let start = root.state;
         let mut waiting = Agenda::new();
@@ -191,7 +193,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Found { order: None, steps: self.steps, stuck: Some(self.window.operation[self.deepest]), decided, ends }
     }
 
-    /// Go on while there is nothing to choose.
+    /// Advances until the next choice point.
     fn advance(&mut self, mut at: Configuration<B>, steps_max: u64) -> Result<Advance<B>, M::Fault> {
         while at.level < self.window.levels() {
             if at.level > self.deepest {
@@ -225,7 +227,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(Advance::Finished(at.last))
     }
 
-    /// Let every pure operation take effect that can.
+    /// Applies every open pure operation that the state allows.
     fn close(&mut self, at: &mut Configuration<B>) -> Result<(), M::Fault> {
         let mut number = 0;
         while let Some(rank) = self.window.open(number) {
@@ -245,13 +247,13 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(())
     }
 
-    /// Its place in the trail.
+    /// Appends an entry to the trail and returns its index.
     fn take(&mut self, before: u32, operation: u32, state: u32) -> u32 {
         self.trail.push(Taken { operation, state, before });
         self.trail.len() as u32 - 1
     }
 
-    /// Whether a configuration was seen that can do as much; if not, remember this one.
+    /// Returns whether a visited configuration dominates this one. Records this one otherwise.
     fn seen(&mut self, at: &Configuration<B>) -> bool {
         let key = |before| (at.level as u32, at.done.clone(), at.state, before);
         if self.visited.covers(&key(NOTHING), at.used, &self.used) {
@@ -264,7 +266,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         false
     }
 
-    /// The next configuration that one more complete operation leads to, in the order of completion.
+    /// Returns the next successor by a completed operation, trying them in completion order.
     fn choose(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Fault> {
         while let Some(rank) = self.window.open(frame.candidate) {
             let form = self.window.form[rank as usize];
@@ -282,7 +284,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(None)
     }
 
-    /// The next configuration that one more pending operation leads to, the form that began last first.
+    /// Returns the next successor by a pending operation, trying the most recently introduced signature first.
     fn choose_pending(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Fault> {
         let complete = self.window.open_count();
         while let Some(pending) = self.window.pending.get(frame.candidate - complete) {
@@ -311,7 +313,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(None)
     }
 
-    /// Whether anything is possible now that was not before the last operation, which was a pending one.
+    /// Returns whether the last operation, a pending one, enabled anything new.
     fn leads_on(&mut self, at: &Configuration<B>) -> Result<bool, M::Fault> {
         for number in 0..self.window.open_count() {
             let Some(rank) = self.window.open(number) else { break };
@@ -330,7 +332,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(false)
     }
 
-    /// Whether an operation leads to a state that it could not lead to before; if it is pure, whether it is possible.
+    /// Returns whether an operation reaches a state that it could not reach before. A pure one need only be possible.
     fn is_new(&mut self, at: &Configuration<B>, form: u32, is_pending: bool) -> Result<bool, M::Fault> {
         self.without.clear();
         if !self.pure[form as usize] {
@@ -342,7 +344,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         Ok(self.after.iter().any(is_new))
     }
 
-    /// Whether an open operation may be chosen: not done, not pure, and none of the same form completes before it.
+    /// Returns whether an open operation is eligible: not done, not pure, and the first of its signature to complete.
     fn may_go(&self, at: &Configuration<B>, rank: u32, number: usize) -> bool {
         let form = self.window.form[rank as usize];
         let waits = |rank: u32| !at.done.has(self.window.slot[rank as usize] as usize);
@@ -352,7 +354,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
             && !(0..number).any(|each| self.window.open(each).is_some_and(|each| same(each) && waits(each)))
     }
 
-    /// The next state that an operation leads to and that it could not lead to without the pending one before it.
+    /// Returns the operation's next successor state that is unreachable without the preceding pending operation.
     fn next_state(&mut self, frame: &mut Frame<B>, form: u32) -> Result<Option<u32>, M::Fault> {
         self.without.clear();
         if frame.at.before != NOTHING {

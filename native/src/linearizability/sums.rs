@@ -1,4 +1,5 @@
-//! Counters and balances: a state is the number of some sums, which are counted from what they were at first.
+//! The native model of counters and balances. A state is the code of a vector of sums, relative to their initial
+//! values.
 
 use std::convert::Infallible;
 
@@ -6,13 +7,13 @@ use rustc_hash::FxHashMap;
 
 use super::Model;
 
-/// One form. For some sums: which, what is added, and between what it has to be. Then whether it may have been refused, and
-/// whether it may as well have had no effect.
+/// An operation signature: (sum index, delta, lower bound, upper bound) for each affected sum, whether the operation
+/// may have been rejected, and whether it may also have had no effect.
 pub type Shifts = (Vec<(usize, i32, Option<i64>, Option<i64>)>, bool, bool);
 
 pub struct Sums<'a> {
     forms: &'a [Shifts],
-    /// The sums of all states, one state after the other.
+    /// The sums of all states, concatenated.
     states: Vec<i64>,
     numbers: FxHashMap<Box<[i64]>, u32>,
     next: Vec<i64>,

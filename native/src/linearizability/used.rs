@@ -1,12 +1,12 @@
-//! Collections of pending operations that took effect, as numbers; and the hash that small keys want.
+//! Interned multisets of the pending operations that took effect, and a fast hasher for small keys.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
 
-/// A hash map for keys made of integers that nobody chooses to do harm.
+/// A hash map for integer keys. It does not resist adversarial keys.
 pub type Map<K, V> = HashMap<K, V, BuildHasherDefault<Mix>>;
 
-/// Multiplies and rotates, word by word (the scheme of FxHash).
+/// A multiply-and-rotate hasher in the style of FxHash.
 #[derive(Default)]
 pub struct Mix(u64);
 
@@ -38,13 +38,13 @@ impl Hasher for Mix {
     }
 }
 
-/// Nothing was used.
+/// The code of the empty multiset.
 pub const NONE_USED: u32 = 0;
 
-/// How often each form is in a collection, sorted by form.
+/// (signature, multiplicity) pairs, sorted by signature.
 type Counts = Vec<(u32, u32)>;
 
-/// Collections of forms, each under a number of its own.
+/// An intern table for multisets of signatures.
 pub struct Used {
     collections: Vec<Counts>,
     numbers: Map<Counts, u32>,
@@ -57,13 +57,13 @@ impl Used {
         Used { collections: vec![Vec::new()], numbers, extended: Map::default() }
     }
 
-    /// How often the form is in the collection.
+    /// Returns the multiplicity of a signature in a multiset.
     pub fn count(&self, used: u32, form: u32) -> usize {
         let counts = &self.collections[used as usize];
         counts.binary_search_by_key(&form, |&(each, _)| each).map_or(0, |at| counts[at].1 as usize)
     }
 
-    /// The collection with one more of that form.
+    /// Returns the multiset with one more occurrence of a signature.
     pub fn with(&mut self, used: u32, form: u32) -> u32 {
         if let Some(&known) = self.extended.get(&(used, form)) {
             return known;
@@ -81,7 +81,7 @@ impl Used {
         number
     }
 
-    /// Whether `few` holds no form more often than `many` does.
+    /// Returns whether `few` is a sub-multiset of `many`.
     pub fn within(&self, few: u32, many: u32) -> bool {
         if few == NONE_USED || few == many {
             return true;

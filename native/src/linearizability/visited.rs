@@ -1,11 +1,11 @@
-//! What was looked at: by configuration, the smallest collections of pending operations with which it was reached.
+//! The visited set: for each configuration, the minimal multisets of pending operations that reached it.
 
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
 use super::used::{Map, Used};
 
-/// Marks an entry of several collections; what is below it is their place in `several`.
+/// The flag of an entry with several multisets. The lower bits are then an index into `several`.
 const SEVERAL: u32 = 1 << 31;
 
 pub struct Visited<K> {
@@ -18,7 +18,7 @@ impl<K: Eq + Hash> Visited<K> {
         Visited { entries: Map::default(), several: Vec::new() }
     }
 
-    /// Whether the configuration was reached with no more than `used`.
+    /// Returns whether the configuration was reached with a sub-multiset of `used`.
     pub fn covers(&self, key: &K, used: u32, table: &Used) -> bool {
         match self.entries.get(key) {
             None => false,
@@ -27,7 +27,7 @@ impl<K: Eq + Hash> Visited<K> {
         }
     }
 
-    /// Remember that it was reached with `used`, and forget what that makes superfluous.
+    /// Records that the configuration was reached with `used`, and drops the multisets that this dominates.
     pub fn remember(&mut self, key: K, used: u32, table: &Used) {
         match self.entries.entry(key) {
             Entry::Vacant(vacant) => {

@@ -1,31 +1,31 @@
-//! The operations that are open at a level: begun before its completion, and not completed before it.
+//! The operations that are open at a level: invoked before that level's completion and not completed earlier.
 
 use std::collections::BTreeMap;
 
 use super::{Shard, NEVER};
 
-/// Pending operations of one form, oldest first.
+/// The pending operations with one signature, oldest first.
 pub struct Pending {
     pub form: u32,
     pub operations: Vec<u32>,
     began: Vec<i64>,
 }
 
-/// Complete operations are known by their rank, which is their place in the order of completions.
+/// A sliding window of open operations. A completed operation is identified by its rank in completion order.
 pub struct Window {
-    /// By rank: the place in the shard, the form, the end, and the slot that no other open operation has.
+    /// By rank: the operation index, signature, slot and completion. Operations open at the same time differ in slot.
     pub operation: Vec<u32>,
     pub form: Vec<u32>,
     pub slot: Vec<u32>,
     until: Vec<i64>,
-    /// How many slots there are.
+    /// The number of slots.
     pub width: usize,
     pub pending: Vec<Pending>,
-    /// Ranks in the order of their beginnings; those from `entering_from[level]` on enter at that level.
+    /// The ranks in invocation order. Those that enter at a level start at `entering_from[level]`.
     entering: Vec<u32>,
     entering_from: Vec<u32>,
     level: usize,
-    /// The ranks that are open, the one that completes first at the end.
+    /// The open ranks in descending order.
     open: Vec<u32>,
 }
 
@@ -56,7 +56,7 @@ impl Window {
         window
     }
 
-    /// Find out who enters at which level, and give everybody a slot.
+    /// Computes the level at which each operation enters, and assigns the slots.
     fn lay_out(&mut self, shard: &Shard) {
         let mut free: Vec<u32> = Vec::new();
         let mut next = 0;
@@ -77,12 +77,12 @@ impl Window {
         self.entering_from.push(next as u32);
     }
 
-    /// How many completions there are.
+    /// Returns the number of completions.
     pub fn levels(&self) -> usize {
         self.operation.len()
     }
 
-    /// Go to that level, forwards or backwards.
+    /// Moves the window forward or backward to `level`.
     pub fn seek(&mut self, level: usize) {
         while self.level < level {
             self.open.pop();
@@ -92,7 +92,7 @@ impl Window {
         while self.level > level {
             let (from, to) = self.entering_at(self.level);
             for rank in &self.entering[from..to] {
-                let at = self.open.iter().position(|each| each == rank).expect("who entered is open");
+                let at = self.open.iter().position(|each| each == rank).expect("an entered operation is open");
                 self.open.remove(at);
             }
             self.level -= 1;
@@ -100,18 +100,18 @@ impl Window {
         }
     }
 
-    /// The open operation with that number, counted from the one that completes first.
+    /// Returns the rank of the open operation with this index in completion order.
     #[inline]
     pub fn open(&self, number: usize) -> Option<u32> {
         self.open.iter().rev().nth(number).copied()
     }
 
-    /// How many complete operations are open.
+    /// Returns the number of open operations, not counting pending ones.
     pub fn open_count(&self) -> usize {
         self.open.len()
     }
 
-    /// How many of the pending operations of one form began before the completion of the present level.
+    /// Returns how many of these pending operations were invoked before the current level's completion.
     pub fn available(&self, pending: &Pending) -> usize {
         let until = self.until[self.level];
         pending.began.partition_point(|&began| began < until)
@@ -130,7 +130,7 @@ impl Window {
     }
 }
 
-/// The pending operations by form, the form whose first one began last at the front.
+/// Groups the pending operations by signature, in descending order of each signature's first invocation.
 fn pending(shard: &Shard) -> Vec<Pending> {
     let mut found: Vec<Pending> = Vec::new();
     let mut numbers: BTreeMap<u32, usize> = BTreeMap::new();

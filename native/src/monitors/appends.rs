@@ -1,13 +1,15 @@
-//! Lists and strings that grow at their end: `PUT` replaces all by one element, `APPEND` adds one, `GET` answers all.
+//! Linearizability monitor for append-only lists and strings.
+//!
+//! `PUT` replaces the contents with one element, `APPEND` adds one, and `GET` returns all. Runs `chains` if all
+//! elements are unique, and `duplicate_appends` otherwise.
+//!
+//! Cost: O(operations + total length of the results).
 
+use super::chains::{self, GET, PUT};
 use super::lists::Shown;
-use super::{chains, namesakes, Decision, Operations};
+use super::{namesakes, Decision, Operations};
 
-pub const PUT: u8 = 0;
-pub const APPEND: u8 = 1;
-pub const GET: u8 = 2;
-
-/// What was added since the last put.
+/// The sequential model: the last put and the elements appended since.
 #[derive(Default)]
 pub struct Appends(Vec<u32>);
 
@@ -26,7 +28,6 @@ impl Shown for Appends {
     }
 }
 
-/// O(operations + elements of the answers).
 pub fn decide(operations: &Operations) -> Decision {
     match chains::decide(operations) {
         Decision::Open => namesakes::decide(operations),

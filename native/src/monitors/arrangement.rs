@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use super::zones::Timetable;
 
-/// Operations in chains, and when each chain has the cell to itself.
+/// Chains of operations, and the time at which each chain has exclusive use of the register.
 pub struct Arrangement {
     pub members: Vec<u32>,
-    /// Where those of each chain are.
+    /// The range of each chain in `members`.
     pub chains: Vec<Range<u32>>,
     pub timetable: Timetable,
 }

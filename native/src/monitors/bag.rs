@@ -7,7 +7,6 @@ use super::{Decision, Operations};
 
 const BAG: Kind = Kind { order, due, because: containers::of_one };
 
-/// O(operations).
 pub fn decide(operations: &Operations) -> Decision {
     containers::decide(&BAG, operations)
 }

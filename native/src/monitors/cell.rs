@@ -1,4 +1,4 @@
-//! A cell: `READ` answers its value, `WRITE` replaces it, `SWAP` does both, and `CAS` replaces it if it is what was expected.
+//! Register operations: `READ` returns the value, `WRITE` sets it, `SWAP` does both, `CAS` is compare-and-set.
 
 use super::{Object, Operations, NULL, UNTOLD};
 
@@ -7,7 +7,7 @@ pub const WRITE: u8 = 1;
 pub const CAS: u8 = 2;
 pub const SWAP: u8 = 3;
 
-/// What it holds.
+/// The sequential model: the register's current value.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Cell(u32);
 
@@ -29,13 +29,13 @@ impl Object for Cell {
     }
 }
 
-/// Whether no cell ever answers so.
+/// Returns whether an operation has a result that its kind can never return.
 pub fn is_absurd(operations: &Operations, each: usize) -> bool {
     let most = [UNTOLD, NULL, 1, UNTOLD][operations.deed[each] as usize];
     !operations.is_pending(each) && operations.answer[each] > most
 }
 
-/// The value that an operation left, if it took effect; None for one that leaves what is there.
+/// Returns the value that an operation writes if it takes effect, or None if it leaves the register unchanged.
 pub fn left(operations: &Operations, each: usize) -> Option<u32> {
     match operations.deed[each] {
         WRITE | SWAP => Some(operations.first[each]),
@@ -46,7 +46,7 @@ pub fn left(operations: &Operations, each: usize) -> Option<u32> {
     }
 }
 
-/// The value that an operation found, as far as it is known.
+/// Returns the value that an operation found in the register, or None if that is unknown.
 pub fn found(operations: &Operations, each: usize) -> Option<u32> {
     match operations.deed[each] {
         CAS => Some(operations.first[each]).filter(|_| operations.answer[each] != 0),

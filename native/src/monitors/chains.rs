@@ -4,21 +4,23 @@
 //! it in between. In a chain, whoever adds element k has level 2k - 1, and whoever saw k elements 2k. What was added and
 //! never seen is a chain of its own.
 
-use super::appends::{GET, PUT};
 use super::ranks::{by_rank, Reversed};
 use super::zones::{ordered, Clash, Zone};
 use super::{Decision, Operations, NEVER};
 
-/// The chain that began with nothing. That of a put, or of what nobody saw, is one more than the operation's number.
+pub const PUT: u8 = 0;
+pub const APPEND: u8 = 1;
+pub const GET: u8 = 2;
+
+/// The id of the chain that starts with the empty list. Other chains use their first operation's index plus one.
 const START: usize = 0;
 
-/// O(operations + elements of the answers). It is open where something is added again.
 pub fn decide(operations: &Operations) -> Decision {
     let Some(adder) = adders(operations) else { return Decision::Open };
     Chains::of(operations, &adder).and_then(|chains| chains.order()).map_or_else(Decision::core, Decision::Order)
 }
 
-/// Who adds each element; None where two do.
+/// Returns the operation that adds each element, or None if an element is added twice.
 fn adders(operations: &Operations) -> Option<Vec<u32>> {
     let adds = || (0..operations.len()).filter(|&each| operations.deed[each] != GET);
     let count = adds().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
@@ -32,10 +34,10 @@ type Contradiction = Vec<u32>;
 
 struct Chains<'a> {
     operations: &'a Operations,
-    /// Of each operation; NEVER where it took no effect.
+    /// The chain of each operation, or NEVER if it took no effect.
     chain: Vec<u32>,
     level: Vec<u32>,
-    /// Of each chain the first `GET` that saw most; NEVER where there is none.
+    /// For each chain, the first `GET` with the longest result, or NEVER if there is none.
     longest: Vec<u32>,
 }
 
@@ -63,7 +65,7 @@ impl<'a> Chains<'a> {
         self.operations.lists.of(self.operations.answer[get as usize])
     }
 
-    /// Tell of each `GET` by the first element which chain it saw.
+    /// Assigns each `GET` to a chain, based on the first element of its result.
     fn see(&mut self, adder: &[u32]) -> Result<(), Contradiction> {
         for get in self.gets() {
             let seen = self.seen_by(get as u32);
@@ -82,7 +84,7 @@ impl<'a> Chains<'a> {
         Ok(())
     }
 
-    /// Give to a chain those who added what was seen of it.
+    /// Assigns to a chain the operations that added its observed elements.
     fn claim(&mut self, chain: u32, longest: u32, adder: &[u32]) -> Result<(), Contradiction> {
         for (at, &element) in self.seen_by(longest).iter().enumerate() {
             let begins = at == 0 && chain as usize != START;
@@ -100,7 +102,7 @@ impl<'a> Chains<'a> {
         Ok(())
     }
 
-    /// Whoever saw less of a chain saw how it began.
+    /// Checks that each result is a prefix of the longest result in its chain.
     fn compare(&self) -> Result<(), Contradiction> {
         let mut fits = vec![false; self.operations.lists.len()];
         for get in self.gets() {
@@ -114,7 +116,7 @@ impl<'a> Chains<'a> {
         Ok(())
     }
 
-    /// What was added and not seen took effect nevertheless, if it ended.
+    /// Gives each completed but unobserved put or append its own chain.
     fn complete(&mut self) {
         for each in (0..self.chain.len()).filter(|&each| !self.operations.is_pending(each)) {
             if self.chain[each] == NEVER {
@@ -123,7 +125,7 @@ impl<'a> Chains<'a> {
         }
     }
 
-    /// Chain by chain, and in each by level.
+    /// Returns the operations ordered by chain, then by level.
     fn order(&self) -> Result<Vec<u32>, Contradiction> {
         let chains = ordered(self.zones(), self.operations.latest())
             .map_err(|Clash(first, second)| [self.extremes(first), self.extremes(second)].concat())?;
@@ -154,7 +156,7 @@ impl<'a> Chains<'a> {
         (0..self.chain.len()).filter(|&each| self.chain[each] != NEVER)
     }
 
-    /// Why a chain lasts as long as it does: who ended first, and who began last.
+    /// Returns the operations that bound a chain's zone: the first to complete and the last to be invoked.
     fn extremes(&self, chain: usize) -> Contradiction {
         let mine = || self.effective().filter(|&each| self.chain[each] as usize == chain);
         let first = mine().min_by_key(|&each| self.operations.ended[each]).filter(|_| chain != START);
@@ -162,9 +164,9 @@ impl<'a> Chains<'a> {
         self.shown(&first.into_iter().chain(last).map(|each| each as u32).collect::<Vec<_>>())
     }
 
-    /// These operations of one chain, with whoever saw that they are.
+    /// Returns these operations of one chain, plus a `GET` that proves their membership if one is needed.
     fn shown(&self, operations: &[u32]) -> Contradiction {
-        let highest = operations.iter().copied().max_by_key(|&each| self.level[each as usize]).expect("there is one");
+        let highest = operations.iter().copied().max_by_key(|&each| self.level[each as usize]).expect("not empty");
         let longest = self.longest_of(self.chain[highest as usize]);
         operations.iter().copied().chain(longest.filter(|_| self.operations.deed[highest as usize] != GET)).collect()
     }

@@ -23,10 +23,9 @@ impl Object for Counter {
     }
 }
 
-/// O(operations * log of those at once).
 pub fn decide(operations: &Operations) -> Decision {
     let mut rank = vec![NEVER; operations.len()];
-    let mut least = vec![0; operations.len()]; // there are at least so many when an operation begins
+    let mut least = vec![0; operations.len()]; // the count at each invocation, a lower bound for a read
     let mut open = BinaryHeap::new();
     let mut count = 0;
     for event in events(operations) {
@@ -57,7 +56,7 @@ pub fn decide(operations: &Operations) -> Decision {
     }
 }
 
-/// Of one who saw too few: the fewest additions that ended before it began, after another saw how many there were.
+/// Returns a core for a read whose count is too low: the fewest earlier increments, with at most one earlier read.
 fn too_few(operations: &Operations, look: u32) -> Vec<u32> {
     let answer = operations.answer[look as usize] as usize;
     let before: Vec<Event> = events(operations).take(operations.began[look as usize] as usize).collect();

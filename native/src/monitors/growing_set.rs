@@ -12,7 +12,8 @@ use super::{Decision, Operations, NEVER};
 pub const ADD: u8 = 0;
 pub const LOOK: u8 = 1;
 
-/// For each element who saw it last, counted from 2; 1 where nobody did since it was added, and 0 where it never was.
+/// The sequential model. `elements` holds 0 for an absent element, 1 for one not read since it was added, and otherwise
+/// the number of the last read that returned it, counted from 2.
 #[derive(Default)]
 pub struct GrowingSet {
     elements: Vec<u32>,
@@ -40,7 +41,6 @@ impl Shown for GrowingSet {
     }
 }
 
-/// O(operations + elements of the answers).
 pub fn decide(operations: &Operations) -> Decision {
     let mut set = Sizes::new(operations);
     set.see().and_then(|()| set.order()).map_or_else(Decision::core, Decision::Order)
@@ -48,11 +48,11 @@ pub fn decide(operations: &Operations) -> Decision {
 
 struct Sizes<'a> {
     operations: &'a Operations,
-    /// Who first added each element; NEVER where nobody did.
+    /// The first operation that added each element, or NEVER.
     adder: Vec<u32>,
-    /// Who first saw each element, of those who saw fewest; NEVER where nobody did.
+    /// For each element, the first of the smallest reads that contain it, or NEVER.
     seen: Vec<u32>,
-    /// How many elements somebody saw.
+    /// The size of the largest read.
     most: u32,
 }
 
@@ -74,7 +74,7 @@ impl<'a> Sizes<'a> {
         self.operations.lists.of(self.operations.answer[look as usize]).len() as u32
     }
 
-    /// Each answer has all that smaller ones have; if not, two contradict each other.
+    /// Checks that each read contains all smaller reads. Returns the conflicting reads otherwise.
     fn see(&mut self) -> Result<(), Vec<u32>> {
         let mut first = vec![NEVER; self.operations.lists.len()];
         for look in self.told().filter(|&each| self.operations.deed[each] == LOOK) {
@@ -83,7 +83,7 @@ impl<'a> Sizes<'a> {
         }
         let mut looks: Vec<u32> = first.into_iter().filter(|&look| look != NEVER).collect();
         looks.sort_unstable_by_key(|&look| (self.size(look), look));
-        let (mut before, mut met) = (None, self.adder.clone()); // by element who saw it last, or added it
+        let (mut before, mut met) = (None, self.adder.clone()); // each element's last reader, or its adder
         for look in looks {
             let mut again = 0;
             for &element in self.operations.lists.of(self.operations.answer[look as usize]) {
@@ -112,7 +112,7 @@ impl<'a> Sizes<'a> {
 
     fn ranks(&self) -> Vec<u32> {
         let mut rank = vec![NEVER; self.operations.len()];
-        let mut reached = 0; // the highest rank of those that have ended
+        let mut reached = 0; // the highest rank of any completed operation so far
         for event in events(self.operations) {
             match event {
                 Event::Begins(each) => rank[each as usize] = self.rank(each, reached),
@@ -122,7 +122,7 @@ impl<'a> Sizes<'a> {
         rank
     }
 
-    /// The rank of an operation that begins when others with this one have ended.
+    /// Returns an operation's rank, given the highest rank `reached` by operations that completed before it began.
     fn rank(&self, each: u32, reached: u32) -> u32 {
         let (number, element) = (each as usize, self.operations.first[each as usize] as usize);
         let is_pending = self.operations.is_pending(number);

@@ -1,4 +1,4 @@
-//! A whole history: its operations go to the algorithm object by object, and what that says is proven and comes back.
+//! Runs a monitor on each object of a history, validates its linearizations, and locates its refutations.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -9,46 +9,46 @@ use super::lists::Lists;
 use super::{Algorithm, Decision, Operations, NEVER, UNTOLD};
 use crate::parted::parted;
 
-/// Operations in the order in which they began, those that failed among them; an element of each column is about one.
+/// All operations of a history, including failed ones, as integer columns in invocation order.
 ///
-/// What was given and answered is told in one number: a value by its code, of which 0 is null; a list by its place among the
-/// lists, behind the codes of values; and n, where a number stands for itself, as -1 - n.
+/// Each argument and result is one integer. A value is its code (0 for null), a list is `values` plus its index in
+/// `lists`, and a plain number n is -1 - n.
 pub struct History<'a> {
-    /// The number of the object.
+    /// The index of each operation's object.
     pub object: &'a [i32],
     pub deed: &'a [u8],
     pub first: &'a [i32],
     pub second: &'a [i32],
     pub answer: &'a [i32],
-    /// Places in real-time order, none twice.
+    /// The position of each invocation in real-time order. All positions are distinct.
     pub began: &'a [i64],
-    /// Likewise; -1 where nobody knows.
+    /// The position of each completion, or -1 if pending.
     pub ended: &'a [i64],
-    /// Which took no effect, as is known from when they ended.
+    /// Whether each operation failed. A failure is known only from its completion on.
     pub failed: &'a [bool],
-    /// How many codes of values there are.
+    /// The number of value codes.
     pub values: usize,
-    /// The values in each list, by their codes, and where those of each begin, with the end.
+    /// The concatenated value codes of all lists, and the offsets that delimit them.
     pub lists: (&'a [i32], &'a [i64]),
-    /// How much each object has room for; 0 where that is not limited.
+    /// The capacity of each object, or 0 if it is unbounded.
     pub size: u32,
 }
 
-/// What is said of one object, by rows of the history.
+/// The verdict on one object, with operations as row indices.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Verdict {
     Order(Vec<u32>),
-    /// Nothing explains what was known when this row ended, and when no row before it had; these rows alone say so.
+    /// The completion of row `event` is the first impossible event, and the rows in `core` prove it.
     Refuted {
         event: u32,
         core: Vec<u32>,
     },
     Open,
-    /// The algorithm found an order that the object does not follow.
+    /// The monitor produced an order that failed validation.
     Wrong,
 }
 
-/// The verdicts on so many objects. Of those that are refuted only the first, in real time, has the first impossible event.
+/// Returns a verdict for each object. The earliest refutation holds the history's first impossible event.
 pub fn decide(history: &History, objects: usize, algorithm: Algorithm) -> Vec<Verdict> {
     let rows = history.object.iter().enumerate().map(|(row, &object)| (object as usize, row as u32));
     let (rows, starts) = parted(rows, objects);
@@ -70,10 +70,11 @@ fn verdict(history: &History, rows: &[u32], (decide, explains): Algorithm, codes
     }
 }
 
-/// Bisects: what has an order has one up to every event. `core` is known to have none in the whole.
+/// Finds the first impossible event by bisection, given a `core` of the whole history.
 ///
-/// Mostly the event is the last end of the core, so that and the one before it are tried first. It is a later one where an
-/// operation that was still open could have explained the core.
+/// Bisection works because every prefix of a linearizable history is linearizable. The event is usually the core's last
+/// completion, so that one and its predecessor are tried first. It is later if an operation that was still open could
+/// have explained the core.
 fn first_impossible(
     history: &History,
     rows: &[u32],
@@ -100,7 +101,7 @@ fn first_impossible(
 }
 
 impl History<'_> {
-    /// What was known of these rows at a place, and the row of each operation.
+    /// Returns the prefix of `rows` up to position `place` as operations, and the row of each operation.
     fn until(&self, place: i64, rows: &[u32], codes: &mut Codes) -> (Operations, Vec<u32>) {
         let ended = |row: u32| Some(self.ended[row as usize]).filter(|&end| end >= 0 && end <= place);
         let counts =
@@ -122,7 +123,7 @@ impl History<'_> {
     }
 }
 
-/// Beginnings and ends by their ranks, from 1, where the beginnings ascend. O(n log k) for k that are open at once.
+/// Renumbers invocations (ascending) and completions densely from 1. O(n log k) for k concurrent operations.
 fn places(spans: impl ExactSizeIterator<Item = (i64, Option<i64>)>) -> (Vec<u32>, Vec<u32>) {
     let (mut began, mut ended) = (Vec::with_capacity(spans.len()), vec![NEVER; spans.len()]);
     let (mut open, mut place) = (BinaryHeap::new(), 0);
@@ -136,7 +137,7 @@ fn places(spans: impl ExactSizeIterator<Item = (i64, Option<i64>)>) -> (Vec<u32>
     (began, ended)
 }
 
-/// Gives the next places to those that end before this.
+/// Assigns the next positions to the operations that complete before `until`.
 fn close(open: &mut BinaryHeap<Reverse<(i64, usize)>>, until: i64, place: &mut u32, ended: &mut [u32]) {
     while open.peek().is_some_and(|Reverse((end, _))| *end < until) {
         let Some(Reverse((_, each))) = open.pop() else { return };
@@ -145,9 +146,9 @@ fn close(open: &mut BinaryHeap<Reverse<(i64, usize)>>, until: i64, place: &mut u
     }
 }
 
-/// Codes of values and numbers of lists that are dense for each object.
+/// Renumbers value codes and list indices so that they are dense within each object.
 struct Codes<'a> {
-    /// For each value, and for each list: for which object it was met last, and its number there.
+    /// For each value and each list: the last object that used it, and its code in that object.
     of_values: Vec<(u32, u32)>,
     of_lists: Vec<(u32, u32)>,
     object: u32,
@@ -162,7 +163,7 @@ impl<'a> Codes<'a> {
         Self { of_values, of_lists, object: 0, values: 1, known: history.lists, lists: Lists::default() }
     }
 
-    /// Begins with another object, of which only null is known.
+    /// Starts a new object, in which only null has a code.
     fn forget(&mut self) {
         (self.object, self.values) = (self.object + 1, 1);
         self.of_values[0] = (self.object, 0);
@@ -181,7 +182,7 @@ impl<'a> Codes<'a> {
     }
 }
 
-/// The number that something has for this object; a new one where it was last met for another.
+/// Returns an entry's code in `object`, assigning a new one on its first use there.
 fn once(met: &mut (u32, u32), object: u32, new: impl FnOnce() -> u32) -> u32 {
     if met.0 != object {
         *met = (object, new());

@@ -1,12 +1,12 @@
-//! What answers hold that are lists, or strings that were put together.
+//! Results that are lists, or strings split into parts.
 
 use super::{Object, Operations, NULL};
 
-/// The codes of the elements of each answer, one answer after the other.
+/// Lists of value codes, concatenated in `elements`.
 #[derive(Clone, Debug)]
 pub struct Lists {
     pub elements: Vec<u32>,
-    /// Where each answer begins, by its code, and where the last one ends.
+    /// List i spans `starts[i]..starts[i + 1]`.
     pub starts: Vec<u32>,
 }
 
@@ -17,7 +17,7 @@ impl Default for Lists {
 }
 
 impl Lists {
-    /// How many answers there are.
+    /// Returns the number of lists.
     pub fn len(&self) -> usize {
         self.starts.len() - 1
     }
@@ -26,7 +26,7 @@ impl Lists {
         let answer = answer as usize;
         &self.elements[self.starts[answer] as usize..self.starts[answer + 1] as usize]
     }
-    /// Add an answer; what is returned is its code.
+    /// Adds a list and returns its index.
     pub fn push(&mut self, elements: impl IntoIterator<Item = u32>) -> u32 {
         self.elements.extend(elements);
         self.starts.push(self.elements.len() as u32);
@@ -34,15 +34,15 @@ impl Lists {
     }
 }
 
-/// What is added to, and shown whole.
+/// A sequential model of a collection that is read as a whole.
 pub trait Shown: Default {
-    /// The deed that answers with all elements; every other one answers nothing.
+    /// The kind of operation that returns all elements. All other kinds return null.
     const SHOWS: u8;
     fn add(&mut self, deed: u8, element: u32);
     fn is(&mut self, elements: &[u32]) -> bool;
 }
 
-/// The same as an object, with the latest answer, so that those who see the same are compared once.
+/// Adapts a `Collection` to `Object`. Caches the latest result, so that equal reads are compared only once.
 #[derive(Default)]
 pub struct Showing<Held> {
     held: Held,

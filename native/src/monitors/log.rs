@@ -26,17 +26,16 @@ impl Object for Log {
     }
 }
 
-/// O(operations). Open where it is doubtful who appended what was read.
 pub fn decide(operations: &Operations) -> Decision {
     Entries::of(operations).and_then(|entries| entries.order()).unwrap_or_else(|decision| decision)
 }
 
 struct Entries<'a> {
     operations: &'a Operations,
-    /// By offset: who appended the entry, and who read it first where nobody answered that it is there; else NEVER.
+    /// By offset: the append, and the first reader if no completed append returned the offset. NEVER if none.
     adder: Vec<u32>,
     reader: Vec<u32>,
-    /// Whether one of several may have appended what was read.
+    /// Whether several pending appends could have written an entry that was read.
     is_guess: bool,
 }
 
@@ -62,7 +61,7 @@ impl<'a> Entries<'a> {
         mine.filter_map(|each| Some((each as u32, shows(operations, each)? as usize)))
     }
 
-    /// Those who answered an offset appended the entry there.
+    /// Assigns each completed append to the offset that it returned.
     fn place(&mut self) -> Result<(), Decision> {
         for (each, offset) in self.told(APPEND) {
             let before = std::mem::replace(&mut self.adder[offset], each);
@@ -73,7 +72,7 @@ impl<'a> Entries<'a> {
         Ok(())
     }
 
-    /// Everybody reads the same at an offset: what was appended there.
+    /// Checks that all reads of an offset agree with each other and with its append.
     fn read(&mut self) -> Result<(), Decision> {
         let Operations { first, answer, .. } = self.operations;
         for (each, offset) in self.told(READ) {
@@ -90,7 +89,7 @@ impl<'a> Entries<'a> {
         Ok(())
     }
 
-    /// Entries of which nobody answered that they are there.
+    /// Assigns pending appends to the remaining offsets.
     fn guess(&mut self) -> Result<(), Decision> {
         let operations = self.operations;
         let pending =
@@ -110,12 +109,12 @@ impl<'a> Entries<'a> {
         self.is_guess = values.any(|value| !by_value[&value].is_empty());
         let mut left = pending().filter(|&each| !taken[each]);
         for adder in self.adder.iter_mut().filter(|adder| **adder == NEVER) {
-            *adder = left.next().expect("there are enough") as u32;
+            *adder = left.next().expect("there are at least as many appends as offsets") as u32;
         }
         Ok(())
     }
 
-    /// Who read this value where nobody answered that it is there, and who appended it elsewhere.
+    /// Returns the completed appends of `value`, and the reads of it at offsets that no append returned.
     fn all_about(&self, value: u32) -> Vec<u32> {
         let appends = self.told(APPEND).map(|(each, _)| each);
         let appends = appends.filter(|&each| self.operations.first[each as usize] == value);
@@ -127,7 +126,7 @@ impl<'a> Entries<'a> {
         let operations = self.operations;
         let mut rank = vec![NEVER; operations.len()];
         (0..).zip(&self.adder).for_each(|(offset, &each)| rank[each as usize] = 2 * offset + 1);
-        let mut why: Vec<u32> = (0..operations.len() as u32).collect(); // who comes as late as that by itself
+        let mut why: Vec<u32> = (0..operations.len() as u32).collect(); // the operation that forces each rank
         let mut reached = (0, 0);
         for event in events(operations) {
             match event {
@@ -150,7 +149,7 @@ impl<'a> Entries<'a> {
             .map_err(|Reversed(first, second)| self.core(why[first as usize], second, rank[second as usize] / 2))
     }
 
-    /// Of one who showed an entry, and ended before somebody began who appended an earlier one, or that.
+    /// Explains an inversion: `first` proves an entry at or after `offset`, but completed before `second` began.
     fn core(&self, first: u32, second: u32, offset: u32) -> Decision {
         let (operations, reader) = (self.operations, self.reader[offset as usize]);
         if !operations.is_pending(second as usize) {
@@ -168,7 +167,7 @@ impl<'a> Entries<'a> {
     }
 }
 
-/// The offset at which an operation says that there is an entry.
+/// Returns the offset at which an operation proves that there is an entry, if any.
 fn shows(operations: &Operations, each: usize) -> Option<u32> {
     let (first, answer) = (operations.first[each], operations.answer[each]);
     match operations.deed[each] {

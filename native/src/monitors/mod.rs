@@ -1,7 +1,8 @@
-//! Linearizability without a search, for objects whose values tell what came after what.
+//! Linearizability monitors: specialized algorithms for objects whose results reveal the order of operations.
 //!
-//! Each algorithm decides the operations of one object in nearly linear time, and proves what it says: by an order that
-//! can be replayed, or by a few operations that have none.
+//! Each monitor decides the operations on one object in nearly linear time, without a search. It returns a
+//! linearization that can be replayed, or a small set of operations (a core) that has none. The modules mirror the
+//! Python reference implementation in `checkers/linearizability/monitors/`.
 
 use std::sync::Arc;
 
@@ -31,10 +32,10 @@ pub mod unique_ids;
 pub mod written_once;
 pub mod zones;
 
-/// How the operations of one object are decided, and how an order of them is replayed.
+/// A monitor, and the function that validates its linearizations by replay.
 pub type Algorithm = (fn(&Operations) -> Decision, fn(&Operations, &[u32]) -> bool);
 
-/// Every algorithm by its name.
+/// All monitors by name.
 pub const ALGORITHMS: &[(&str, Algorithm)] = &[
     ("register", (register::decide, explains::<cell::Cell>)),
     ("appends", (appends::decide, explains::<lists::Showing<appends::Appends>>)),
@@ -51,30 +52,30 @@ pub const ALGORITHMS: &[(&str, Algorithm)] = &[
     ("unique-ids", (unique_ids::decide, explains::<unique_ids::UniqueIds>)),
 ];
 
-/// Where a pending operation ends.
+/// The completion position of a pending operation. Also marks a missing index.
 pub const NEVER: u32 = u32::MAX;
-/// In place of an answer that nobody knows, or of a value that there is not.
+/// The result of a pending operation. Also marks a missing value.
 pub const UNTOLD: u32 = u32::MAX;
-/// The code of null: what is answered where nothing is.
+/// The code of null.
 pub const NULL: u32 = 0;
 
-/// The operations of one object, in the order in which they began; one that certainly took no effect is none of them.
+/// The operations on one object, as columns in invocation order. Failed operations are excluded.
 #[derive(Clone, Debug, Default)]
 pub struct Operations {
-    /// What was asked, in the numbers of the algorithm.
+    /// The kind of each operation, as a constant of the monitor.
     pub deed: Vec<u8>,
-    /// What was given to it: values by their codes, which are dense.
+    /// The encoded arguments. Value codes are dense.
     pub first: Vec<u32>,
     pub second: Vec<u32>,
-    /// What it answered; UNTOLD while pending.
+    /// The encoded result, or UNKNOWN if pending.
     pub answer: Vec<u32>,
-    /// Their places in real-time order, counted from 1; no two of beginnings and ends are the same.
+    /// The position of each invocation in real-time order, from 1. Invocations and completions never share one.
     pub began: Vec<u32>,
-    /// Likewise; NEVER while pending.
+    /// The position of each completion, or NEVER if pending.
     pub ended: Vec<u32>,
-    /// What the lists hold that are given or answered by their numbers: values by their codes.
+    /// The value codes of each list that an argument or result refers to by index.
     pub lists: Arc<lists::Lists>,
-    /// How much there is room for: permits, elements; 0 where that is not limited.
+    /// The object's capacity in permits or elements, or 0 if it is unbounded.
     pub size: u32,
 }
 
@@ -91,18 +92,18 @@ impl Operations {
         self.ended[operation] == NEVER
     }
 
-    /// Whether an operation answered so, as far as anybody knows; None stands for what cannot be answered.
+    /// Returns whether `result` matches the recorded one. A pending operation matches any, and None matches nothing.
     pub fn may_answer(&self, operation: usize, answer: Option<u32>) -> bool {
         answer.is_some_and(|answer| self.is_pending(operation) || answer == self.answer[operation])
     }
 
-    /// The last place that one has.
+    /// Returns the position of the last event.
     pub fn latest(&self) -> u32 {
         let ends = self.ended.iter().filter(|&&ended| ended != NEVER);
         self.began.last().into_iter().chain(ends).copied().max().unwrap_or(0)
     }
 
-    /// The operations of these numbers alone, in their order.
+    /// Returns the operations with these indices.
     pub fn only(&self, numbers: &[u32]) -> Operations {
         fn of<Thing: Copy>(column: &[Thing], numbers: &[u32]) -> Vec<Thing> {
             numbers.iter().map(|&each| column[each as usize]).collect()
@@ -120,20 +121,20 @@ impl Operations {
     }
 }
 
-/// What an algorithm finds, as numbers of operations.
+/// The result of a monitor, with operations as indices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// An order that explains every answer; pending operations that took no effect are not in it.
+    /// A linearization. Pending operations that took no effect are omitted.
     Order(Vec<u32>),
-    /// A part whose answers no order explains, whatever the others answered and even if they did nothing; ascending. Of a
-    /// container it is about some elements: then the others are those on the same ones, and those that never completed.
+    /// Ascending operations whose results have no linearization, whatever the other operations did. For a container,
+    /// the other operations are limited to those on the same elements and the pending ones.
     Core(Vec<u32>),
-    /// The algorithm does not apply: values repeat, or nobody can say what a pending operation did.
+    /// The monitor does not apply: values repeat, or the effect of a pending operation is ambiguous.
     Open,
 }
 
 impl Decision {
-    /// These operations, which may be named in any order, and more than once.
+    /// Returns a core of these operations, sorted and deduplicated.
     pub fn core(mut operations: Vec<u32>) -> Decision {
         operations.sort_unstable();
         operations.dedup();
@@ -141,19 +142,20 @@ impl Decision {
     }
 }
 
-/// What an object does, one call after the other: by this every order is proven.
+/// A sequential model, used to validate every linearization.
 pub trait Object: Default {
-    /// The answer; None where the call is not possible, or has to wait.
+    /// Applies a call and returns its result, or None if it is impossible or would block.
     fn answer(&mut self, deed: u8, first: u32, second: u32) -> Option<u32>;
 
-    /// Does an operation, and says whether that is what it answered. Who answers with lists compares them here.
+    /// Applies an operation and returns whether its recorded result matches. Models that return lists override this.
     fn does(&mut self, operations: &Operations, each: usize) -> bool {
         let answer = self.answer(operations.deed[each], operations.first[each], operations.second[each]);
         operations.may_answer(each, answer)
     }
 }
 
-/// Whether this order has every completed operation once, keeps to real time, and explains every answer. O(operations).
+/// Returns whether `order` contains each completed operation once, respects real time and matches all results.
+/// O(operations).
 pub fn explains<O: Object>(operations: &Operations, order: &[u32]) -> bool {
     let mut left: Vec<bool> = vec![true; operations.len()];
     let (mut object, mut latest) = (O::default(), 0);

@@ -6,15 +6,14 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use super::appends::{APPEND, GET, PUT};
+use super::chains::{self, APPEND, GET, PUT};
 use super::lists::Lists;
-use super::{chains, Decision, Operations, NEVER, UNTOLD};
+use super::{Decision, Operations, NEVER, UNTOLD};
 use crate::parted::parted;
 
-/// Where more operations add the same, nobody tries to tell them apart.
+/// The maximum number of operations that may add the same observed element.
 const MANY: usize = 8;
 
-/// As if each operation added something of its own. Where it is a guess who did, an order counts, and a core does not.
 pub fn decide(operations: &Operations) -> Decision {
     let namesakes = Namesakes::of(operations);
     let Some(doubtful) = namesakes.doubtful() else { return Decision::Open };
@@ -38,9 +37,9 @@ pub fn decide(operations: &Operations) -> Decision {
 
 struct Namesakes<'a> {
     operations: &'a Operations,
-    /// Who adds each element, element by element, and where those of each begin.
+    /// The adding operations grouped by element, and the offsets of the groups.
     adders: (Vec<u32>, Vec<u32>),
-    /// For each place the put that began last of those that had ended by then.
+    /// For each position, the last-invoked put among those completed by then.
     put: Vec<u32>,
     has_puts: bool,
 }
@@ -56,7 +55,7 @@ impl<'a> Namesakes<'a> {
         }
         let mut latest = None;
         for here in &mut put {
-            latest = latest.max(Some(*here).filter(|&each| each != NEVER)); // numbers go by beginnings
+            latest = latest.max(Some(*here).filter(|&each| each != NEVER)); // indices are in invocation order
             *here = latest.unwrap_or(NEVER);
         }
         Self { operations, adders, put, has_puts: operations.deed.contains(&PUT) }
@@ -68,7 +67,7 @@ impl<'a> Namesakes<'a> {
         bounds.map_or(&[], |(&from, &to)| &adders[from as usize..to as usize])
     }
 
-    /// Where each answer has elements that were added more than once; None where one was too often.
+    /// Returns the positions of duplicated elements in each result, or None if one exceeds `DUPLICATES_MAX`.
     fn doubtful(&self) -> Option<Lists> {
         let mut found = Lists::default();
         for answer in 0..self.operations.lists.len() as u32 {
@@ -82,7 +81,7 @@ impl<'a> Namesakes<'a> {
         Some(found)
     }
 
-    /// Who added what a `GET` saw at these places, and whether that is a guess.
+    /// Matches the elements at `places` in a `GET` with their adders. Also returns whether the match was ambiguous.
     fn seen_by(&self, get: usize, places: &[u32]) -> (Vec<u32>, bool) {
         let seen = self.operations.lists.of(self.operations.answer[get]);
         let (mut found, mut is_guess, mut taken) = (vec![], false, HashSet::new());
@@ -99,7 +98,7 @@ impl<'a> Namesakes<'a> {
         (found, is_guess)
     }
 
-    /// Whether a `GET` may have seen what this operation added: as the first element, or after what `first` added.
+    /// Returns whether `get` can have observed `adder`: as the first element if `first` is None, else after `first`.
     fn may_be_seen(&self, get: usize, adder: u32, first: Option<u32>) -> bool {
         let Operations { deed, began, ended, .. } = self.operations;
         let (put, adder) = (self.put[began[get] as usize], adder as usize);
@@ -115,18 +114,18 @@ impl<'a> Namesakes<'a> {
             }
     }
 
-    /// An answer by who added its elements.
+    /// Returns a result with each element replaced by the operation that added it.
     fn named(&self, answer: u32, adders: &[u32]) -> Vec<u32> {
         let mut adders = adders.iter().copied();
         let name = |&element: &u32| match *self.adders_of(element) {
             [] => UNTOLD,
             [only] => only,
-            _ => adders.next().expect("each place has one"),
+            _ => adders.next().expect("each duplicate was matched"),
         };
         self.operations.lists.of(answer).iter().map(name).collect()
     }
 
-    /// An operation, and those that tell who added what it saw.
+    /// Returns an operation, and the operations that justify the match of its elements.
     fn proof(&self, operation: u32) -> Vec<u32> {
         let mut found = vec![operation];
         let number = operation as usize;

@@ -15,7 +15,7 @@ pub const TAKE: u8 = 0;
 pub const GIVE: u8 = 1;
 pub const LOOK: u8 = 2;
 
-/// How many are taken, of how many.
+/// The sequential model: the number of permits taken, and the capacity.
 #[derive(Default)]
 pub struct Taken(u32, u32);
 
@@ -38,10 +38,6 @@ impl Object for Taken {
     }
 }
 
-/// O(operations * log of those at once), and a few times that where there is no order.
-///
-/// With several permits, it is a guess who took the others when somebody got none. If that goes wrong, such answers do not
-/// count, and it is left open where the others have an order.
 pub fn decide(operations: &Operations) -> Decision {
     let permits = operations.size;
     let mut found = Permits::new(operations, true);
@@ -55,13 +51,13 @@ pub fn decide(operations: &Operations) -> Decision {
     }
 }
 
-/// Nobody was left who could do this, and it was needed when that operation ended.
+/// A dead end: when operation `at` completed, it needed an open operation of this kind and none was left.
 struct Stuck {
     deed: u8,
     at: u32,
 }
 
-/// All who could have done it, and of the others a few that came last.
+/// Returns a core: all operations of the missing kind, plus enough of the most recent others.
 fn core(operations: &Operations, stuck: &Stuck) -> Vec<u32> {
     let end = operations.ended[stuck.at as usize];
     let begun = operations.began.partition_point(|&began| began < end);
@@ -84,13 +80,13 @@ struct Permits<'a> {
     operations: &'a Operations,
     taken: u32,
     changes: u32,
-    /// Who may yet `TAKE` and who may `GIVE`, by when they end.
+    /// The open `TAKE` and `GIVE` operations, by completion.
     open: [BinaryHeap<Reverse<(u32, u32)>>; 2],
-    /// Where none were taken for the last time, and where all were, and how many changes there had been.
+    /// For the empty and the full state: the last position in that state, and the number of changes by then.
     past: [(u32, u32); 2],
-    /// An operation has rank 2k + 1 if it is change k, and else 2k for the changes before it; NEVER if it had no effect.
+    /// Change k has rank 2k + 1, and any other operation after k changes has rank 2k. NEVER means no effect.
     rank: Vec<u32>,
-    /// Whether it counts that all were taken, or none.
+    /// Whether to check reads and rejections.
     looks: bool,
 }
 
@@ -100,7 +96,7 @@ impl<'a> Permits<'a> {
         Self { operations, taken: 0, changes: 0, open, past: [(0, 0); 2], rank, looks }
     }
 
-    /// Everything that began or ended up to a place, as if nobody had heard an answer who is not known.
+    /// Processes the events up to position `until`. Operations that are not `is_known` are treated as pending.
     fn run(&mut self, until: u32, is_known: impl Fn(u32) -> bool) -> Result<(), Stuck> {
         for (place, event) in (1..=until).zip(events(self.operations)) {
             match event {
@@ -122,7 +118,7 @@ impl<'a> Permits<'a> {
         }
     }
 
-    /// Lets it take effect, with others where it needs them; or says what nobody is left to do.
+    /// Applies a completing operation and any changes that it needs. Fails with the missing kind.
     fn end(&mut self, each: u32, place: u32) -> Result<(), u8> {
         let (deed, has_changed) = (self.operations.deed[each as usize], self.operations.answer[each as usize] != 0);
         if deed == LOOK || !has_changed {
@@ -145,7 +141,7 @@ impl<'a> Permits<'a> {
         }
     }
 
-    /// Somebody saw that all were taken, or that none were.
+    /// Places an operation that observed all permits taken, or none.
     fn look(&mut self, each: u32, all: bool, place: u32) -> Result<(), u8> {
         if !self.looks {
             return Ok(());

@@ -8,7 +8,6 @@ use super::{Decision, Operations};
 
 const PRIORITY_QUEUE: Kind = Kind { order, due, because: containers::of_one };
 
-/// O(operations * log(operations)).
 pub fn decide(operations: &Operations) -> Decision {
     containers::decide(&PRIORITY_QUEUE, operations)
 }
@@ -33,14 +32,14 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
     Ok(nested.order())
 }
 
-/// The elements, those of the lowest rank first, and where those of each begin.
+/// Returns the elements grouped by rank, lowest first, and the offsets of the groups.
 fn by_rank(contents: &Contents) -> (Vec<u32>, Vec<u32>) {
     let ranks = (0..).zip(&contents.elements).map(|(each, element)| (element.rank as usize, each));
     let count = ranks.clone().map(|(rank, _)| rank + 1).max().unwrap_or(0);
     crate::parted::parted(ranks, count)
 }
 
-/// For each operation that saw an element: the first moment at which none of a lower rank is in the way.
+/// Returns for each observing operation the first moment in its window when no lower rank is certainly present.
 fn free_moments<'a>(
     contents: &Contents,
     free: &mut Free,
@@ -65,7 +64,7 @@ fn free_moments<'a>(
     Ok(moments)
 }
 
-/// What has a higher rank must not be seen before it has gone.
+/// Returns each element's deadline: it must be removed before an element of higher rank is observed.
 fn due(contents: &Contents) -> Vec<u32> {
     let (by_rank, starts) = by_rank(contents);
     let (mut soonest, mut due) = (Soonest::of(contents), vec![0; contents.elements.len()]);

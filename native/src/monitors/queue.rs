@@ -12,7 +12,7 @@ use super::{Decision, Object, Operations, NEVER, NULL};
 
 const QUEUE: Kind = Kind { order, due, because: containers::of_one };
 
-/// What waits.
+/// The sequential model.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Queue(VecDeque<u32>);
 
@@ -27,7 +27,6 @@ impl Object for Queue {
     }
 }
 
-/// O(operations * log(operations)), for the sake of sorting them.
 pub fn decide(operations: &Operations) -> Decision {
     containers::decide(&QUEUE, operations)
 }
@@ -40,11 +39,11 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
     Ok(told(contents, &vain, &row))
 }
 
-/// When each element is in front.
+/// The time at which each element is at the front.
 struct Fronts {
-    /// In half moments: what is in front for longer stands between the moments at which that began and ended.
+    /// In half moments. An element that stays at the front gets the half moment after its first observation.
     windows: Vec<Window>,
-    /// The element that is certainly in front at each moment, before and after it.
+    /// The element that is certainly at the front both before and after each moment.
     holder: Vec<u32>,
 }
 
@@ -71,19 +70,19 @@ impl Fronts {
         }
     }
 
-    /// Two that contradict each other, and what was in front when the second one was seen.
+    /// Returns the conflict of two elements, including the element at the front when `second` was observed.
     fn clash(&self, contents: &Contents, first: u32, second: u32) -> Clash {
         let between = self.holder[contents.elements[second as usize].seen as usize];
         Clash::between(contents, [first, second].into_iter().chain(Some(between).filter(|&each| each != NEVER)))
     }
 }
 
-/// The element that is in front before and after each moment; or two that would have to be so at once.
+/// Returns the element at the front both before and after each moment. Fails if two elements would have to be.
 fn holders(contents: &Contents) -> Result<Vec<u32>, Clash> {
     let mut holder = vec![NEVER; contents.moments.never() as usize];
     for (each, element) in (0..).zip(&contents.elements) {
         if element.seen < element.taken.first {
-            holder[element.seen as usize] = each; // for now, where that began
+            holder[element.seen as usize] = each; // only the start for now; extended below
         }
     }
     let mut current = NEVER;
@@ -98,11 +97,11 @@ fn holders(contents: &Contents) -> Result<Vec<u32>, Clash> {
     Ok(holder)
 }
 
-/// The operations in order, where their elements come in this one.
+/// Returns the linearization in which the elements pass through the queue in the order of `row`.
 fn told(contents: &Contents, vain: &Vain, row: &[u32]) -> Vec<u32> {
     let parts = row.iter().map(|&each| (vain.part(contents.elements[each as usize].taken.first) as usize, each));
     let (row, starts) = crate::parted::parted(parts, vain.parts());
-    let (mut back, mut front) = (0, 0); // the latest steps
+    let (mut back, mut front) = (0, 0); // the latest step at each end of the queue
     let (mut adds, mut shows) = (Vec::with_capacity(row.len()), Vec::with_capacity(row.len()));
     for (part, range) in (0..).zip(starts.windows(2)) {
         for &each in &row[range[0] as usize..range[1] as usize] {
@@ -118,7 +117,7 @@ fn told(contents: &Contents, vain: &Vain, row: &[u32]) -> Vec<u32> {
     vain.row(&adds, &shows)
 }
 
-/// What came later must not be seen before it has gone, nor must anything else once it was in front.
+/// Returns each element's deadline: before a later element is observed, or any other after it reached the front.
 fn due(contents: &Contents) -> Vec<u32> {
     let (mut later, mut others) = (Soonest::of(contents), Soonest::of(contents));
     for (each, element) in (0..).zip(&contents.elements) {

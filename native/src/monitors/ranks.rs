@@ -2,25 +2,25 @@
 
 use super::{Operations, NEVER};
 
-/// Two operations that stand the wrong way round: the first has the higher rank, and ended before the second began.
+/// A violation of real-time order: the first operation has the higher rank but completed before the second began.
 pub struct Reversed(pub u32, pub u32);
 
-/// An order by rank and then by beginning, or why there is none. O(operations + ranks).
+/// Returns the operations by rank, then by invocation, or an inversion. O(operations + ranks).
 ///
-/// `rank` has the place of each operation, below `count`, or NEVER for one that took no effect.
+/// Each rank is below `count`, or NEVER for an operation that took no effect.
 pub fn by_rank(operations: &Operations, rank: &[u32], count: usize) -> Result<Vec<u32>, Reversed> {
     let ranked = || (0..operations.len()).filter(|&each| rank[each] != NEVER);
     let (order, starts) = crate::parted::parted(ranked().map(|each| (rank[each] as usize, each as u32)), count);
-    let mut latest: Option<u32> = None; // of lower ranks, the operation that began last
+    let mut latest: Option<u32> = None; // the last-invoked operation of any lower rank
     for group in starts.windows(2) {
         let group = &order[group[0] as usize..group[1] as usize];
         let Some(&last) = group.last() else { continue };
-        let first = *group.iter().min_by_key(|&&each| operations.ended[each as usize]).expect("it has a last one");
+        let first = *group.iter().min_by_key(|&&each| operations.ended[each as usize]).expect("not empty");
         if let Some(before) = latest.filter(|&each| operations.began[each as usize] > operations.ended[first as usize])
         {
             return Err(Reversed(first, before));
         }
-        latest = latest.max(Some(last)); // numbers go by beginnings
+        latest = latest.max(Some(last)); // indices are in invocation order
     }
     Ok(order)
 }

@@ -7,13 +7,12 @@ use super::cell::{found, left, CAS, WRITE};
 use super::{Operations, NEVER, NULL};
 use crate::parted::parted;
 
-/// So often the order of the others is changed.
+/// The maximum number of orders of the other operations to try.
 const TIMES: usize = 8;
 
-/// An order with all that were refused; None where one fits nowhere. O(operations), and a sort of those that need a write.
+/// Returns a linearization of `others` and all failed `CAS` operations, or None if one of them does not fit.
 ///
-/// Where the cell held what was expected for as long as somebody waited who was refused, another value was there in between: that
-/// of a write that nobody answered or saw, or one that can be moved there.
+/// O(operations), plus sorting the failed operations.
 pub fn placed(operations: &Operations, mut others: Arrangement) -> Option<Vec<u32>> {
     for _ in 0..TIMES {
         let stuck = match placed_in(operations, others.order()) {
@@ -28,7 +27,7 @@ pub fn placed(operations: &Operations, mut others: Arrangement) -> Option<Vec<u3
     None
 }
 
-/// This order with all that were refused, each as early as can be; or those that fit nowhere.
+/// Inserts each failed `CAS` as early as possible. Fails with those that do not fit.
 fn placed_in(operations: &Operations, order: Vec<u32>) -> Result<Vec<u32>, Vec<u32>> {
     let refused = refused(operations);
     if refused.is_empty() {
@@ -76,7 +75,7 @@ fn placed_in(operations: &Operations, order: Vec<u32>) -> Result<Vec<u32>, Vec<u
     Ok(parted(refused.chain(writes).chain(others), 4 * order.len() + 3).0)
 }
 
-/// The pending writes that are not in the order and leave what no refused operation expected, in the order of their beginnings.
+/// Returns the pending writes outside `order` whose value no failed `CAS` expected, in invocation order.
 fn unseen<'a>(operations: &'a Operations, order: &[u32], refused: &[u32]) -> impl Iterator<Item = (u32, u32)> + 'a {
     let mut is_seen = vec![false; operations.len()];
     order.iter().for_each(|&each| is_seen[each as usize] = true);
@@ -90,8 +89,9 @@ fn unseen<'a>(operations: &'a Operations, order: &[u32], refused: &[u32]) -> imp
     (0..operations.len()).filter(is_free).map(|each| (each as u32, operations.began[each]))
 }
 
-/// For each gap with refused operations that need it, which are sorted by gaps and ends, a write that took effect there before
-/// them; None if there are too few. Whatever is behind such a gap ends after they do.
+/// Assigns to each gap a pending write that can precede its failed `CAS` operations; None if there are too few.
+///
+/// `unexplained` is sorted by gap, then by completion. Everything after such a gap completes later than they do.
 fn replaced(unexplained: &[(u32, u32, u32)], mut unseen: impl Iterator<Item = (u32, u32)>) -> Option<Vec<(u32, u32)>> {
     let first_of_each = unexplained.chunk_by(|one, other| one.0 == other.0).map(|same| same[0]);
     let mut latest: Vec<(u32, u32)> = first_of_each.map(|(at, ended, _)| (ended, at)).collect();
@@ -100,23 +100,23 @@ fn replaced(unexplained: &[(u32, u32, u32)], mut unseen: impl Iterator<Item = (u
     latest.into_iter().map(write).collect()
 }
 
-/// Every `CAS` that was refused, in the order in which they began.
+/// Returns every `CAS` that returned false, in invocation order.
 pub fn refused(operations: &Operations) -> Vec<u32> {
     let is_refused = |&each: &u32| operations.deed[each as usize] == CAS && operations.answer[each as usize] == 0;
     (0..operations.len() as u32).filter(is_refused).collect()
 }
 
-/// The gaps of an order: one before each operation, and one behind all.
+/// The gaps of an order: one before each operation and one at the end.
 struct Gaps<'a> {
     operations: &'a Operations,
     order: &'a [u32],
-    /// What the cell holds there.
+    /// The register's value in each gap.
     held: Vec<u32>,
-    /// The next gap where it holds something else, behind all where there is none.
+    /// For each gap, the next gap with a different value, or one past the last gap.
     change: Vec<u32>,
-    /// By place in real time: the first gap behind all that had ended by then.
+    /// For each real-time position, the first gap after all operations that had completed by then.
     earliest: Vec<u32>,
-    /// Likewise the last gap before all that began later.
+    /// For each real-time position, the last gap before all operations that began later.
     latest: Vec<u32>,
 }
 
@@ -142,14 +142,14 @@ impl<'a> Gaps<'a> {
         Self { operations, order, held, change, earliest, latest }
     }
 
-    /// The last gap that holds the same as this one; None where something must find it there.
+    /// Returns the last gap before the value at `since` changes, or None if the next write needs that value.
     fn last_like(&self, since: u32) -> Option<u32> {
         let gap = self.change[since as usize] - 1;
         let next = self.order.get(gap as usize);
         Some(gap).filter(|_| next.is_none_or(|&next| found(self.operations, next as usize).is_none()))
     }
 
-    /// The first gap from this one on where the cell does not hold that.
+    /// Returns the first gap, starting at `from`, in which the register does not hold `value`.
     fn first_without(&self, value: u32, from: u32) -> u32 {
         if self.held[from as usize] == value {
             self.change[from as usize]

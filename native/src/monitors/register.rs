@@ -4,8 +4,6 @@ use super::cell::is_absurd;
 use super::written_once::Values;
 use super::{refusals, rewrites, Decision, Operations};
 
-/// O(operations), unless values are written again. Open where it is doubtful who was seen, or a `CAS` was refused that only
-/// another order explains.
 pub fn decide(operations: &Operations) -> Decision {
     if let Some(absurd) = (0..operations.len()).find(|&each| is_absurd(operations, each)) {
         return Decision::Core(vec![absurd as u32]);

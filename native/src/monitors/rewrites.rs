@@ -8,10 +8,9 @@ use super::written_once::Values;
 use super::{refusals, Decision, Operations, NEVER, NULL};
 use crate::parted::parted;
 
-/// So many ways are tried.
+/// The maximum number of matchings to try.
 const WAYS: usize = 64;
 
-/// O(operations), as often as there are ways.
 pub fn decide(operations: &Operations) -> Decision {
     let writers = Writers::of(operations);
     let (apart, doubtful) = writers.apart();
@@ -19,7 +18,7 @@ pub fn decide(operations: &Operations) -> Decision {
     let mut core = vec![];
     for way in 0..ways.unwrap_or(1) {
         let operations_apart = seen_so(apart.clone(), &doubtful, way);
-        match Values::of(&operations_apart).expect("each write has its own").order() {
+        match Values::of(&operations_apart).expect("relabeled values are unique").order() {
             Ok(order) => return refusals::placed(operations, order).map_or(Decision::Open, Decision::Order),
             Err(_) if ways.is_none() => return Decision::Open,
             Err(more) => core.extend(more),
@@ -28,10 +27,10 @@ pub fn decide(operations: &Operations) -> Decision {
     Decision::core(writers.proof(core))
 }
 
-/// An operation, and the values that it may have found, the likeliest first.
+/// An operation and the values that it can have observed, most likely first.
 type Doubtful = (u32, Vec<u32>);
 
-/// One of the ways in which these may have found their values.
+/// Returns the operations under the matching with this index.
 fn seen_so(mut operations: Operations, doubtful: &[Doubtful], mut way: usize) -> Operations {
     for (each, values) in doubtful {
         find(&mut operations, *each as usize, values[way % values.len()]);
@@ -40,7 +39,7 @@ fn seen_so(mut operations: Operations, doubtful: &[Doubtful], mut way: usize) ->
     operations
 }
 
-/// Let an operation have found this value; a `CAS` that left what it found still does.
+/// Sets the value that an operation observed. A `CAS` that wrote back its expected value still does.
 fn find(operations: &mut Operations, each: usize, value: u32) {
     if operations.deed[each] != CAS {
         operations.answer[each] = value;
@@ -54,13 +53,13 @@ fn find(operations: &mut Operations, each: usize, value: u32) {
 
 struct Writers<'a> {
     operations: &'a Operations,
-    /// Who completed a write of each value, in the order in which they began, and where those of each begin.
+    /// The completed writes grouped by value, in invocation order, and the offsets of the groups.
     of: (Vec<u32>, Vec<u32>),
-    /// For each of them the latest end of those up to it.
+    /// The running maximum of the completions within each group.
     ended: Vec<u32>,
-    /// Likewise who never heard whether they had written it.
+    /// The pending writes grouped by value, and the offsets of the groups.
     unheard: (Vec<u32>, Vec<u32>),
-    /// For each place the write that began last of those that had ended by then; NEVER where there is none.
+    /// For each position, the last-invoked write among those completed by then, or NEVER.
     last: Vec<u32>,
 }
 
@@ -87,7 +86,7 @@ impl<'a> Writers<'a> {
         Self { operations, of, ended, unheard, last }
     }
 
-    /// As if each write had a value of its own, which is its number and one more, and who may have found several.
+    /// Relabels write i to write the value i + 1. Also returns the operations that have several possible writers.
     fn apart(&self) -> (Operations, Vec<Doubtful>) {
         let (mut apart, mut doubtful) = (self.operations.clone(), vec![]);
         for each in 0..apart.len() {
@@ -108,8 +107,8 @@ impl<'a> Writers<'a> {
         (apart, doubtful)
     }
 
-    /// The writers of this value whom an operation may have seen, by the values that they have apart, the likeliest first. It is
-    /// enough to name more of them than there are ways.
+    /// Returns the relabeled values of the writes of `value` that an operation can have observed, most likely first.
+    /// Stops after `MATCHINGS_MAX + 1`.
     fn seen_by(&self, each: usize, value: u32) -> Vec<u32> {
         let operations = self.operations;
         let last = self.last[operations.began[each] as usize];
@@ -125,7 +124,7 @@ impl<'a> Writers<'a> {
         heard.chain(unheard.filter(others).map(|writer| writer + 1)).take(WAYS + 1).collect()
     }
 
-    /// These operations, and what says whom they did not see; all there are, where some replaced what they found.
+    /// Returns the core plus the writes that rule out other matchings; everything if there is a `CAS` or `SWAP`.
     fn proof(&self, core: Vec<u32>) -> Vec<u32> {
         let operations = self.operations;
         if operations.deed.iter().any(|&deed| deed == CAS || deed == SWAP) {
@@ -142,7 +141,7 @@ impl<'a> Writers<'a> {
     }
 }
 
-/// Those of one number, of parted things.
+/// Returns one group from the output of a counting sort.
 fn among((things, starts): &(Vec<u32>, Vec<u32>), number: u32) -> &[u32] {
     &things[starts[number as usize] as usize..starts[number as usize + 1] as usize]
 }

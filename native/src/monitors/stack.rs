@@ -11,10 +11,10 @@ use crate::parted::parted;
 
 const STACK: Kind = Kind { order, due, because };
 
-/// So many elements are fetched from memory at once: they lie apart, and one by one each would be waited for.
+/// The number of elements fetched in one batch. They are scattered in memory, and batching overlaps the cache misses.
 const AT_ONCE: usize = 256;
 
-/// What lies there, the last one on top.
+/// The sequential model, with the top last.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Stack(Vec<u32>);
 
@@ -29,7 +29,6 @@ impl Object for Stack {
     }
 }
 
-/// O(operations * log(operations)).
 pub fn decide(operations: &Operations) -> Decision {
     containers::decide(&STACK, operations)
 }
@@ -57,14 +56,14 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
     Ok(nested.order())
 }
 
-/// Whether an element was certainly there for a while; all others come, are seen and go at one moment, in nobody's way.
+/// Returns whether an element is certainly present for a while. Otherwise its operations fit into one moment.
 fn lasts(contents: &Contents, element: u32) -> bool {
     let element = &contents.elements[element as usize];
     element.added.last < element.taken.first
 }
 
-/// The operations on an element as they follow each other, with moments at which each can take effect. These ascend:
-/// two that stood the wrong way round would lie in both windows, and the pile would have given both the same one.
+/// Returns (moment, operation) for each operation on an element, in order. The moments ascend: two inverted moments
+/// would lie in both windows, so the pile would have given both operations the same one.
 fn row(&Element { adder, taker, .. }: &Element, looks: &[u32], moments: &[u32]) -> Vec<(u32, u32)> {
     let at = |&each: &u32| (moments[each as usize], each);
     let mut row: Vec<(u32, u32)> = looks.iter().map(at).collect();
@@ -74,7 +73,7 @@ fn row(&Element { adder, taker, .. }: &Element, looks: &[u32], moments: &[u32]) 
     row
 }
 
-/// What is on top of others must have gone before one of them is seen; at best it was there when that happens last.
+/// Returns each element's latest possible deadline: it must be popped before an element below it is observed.
 fn due(contents: &Contents) -> Vec<u32> {
     let sights = Sights::of(contents);
     let due = |(each, element): (u32, &Element)| {
@@ -88,14 +87,14 @@ fn due(contents: &Contents) -> Vec<u32> {
     (0..).zip(&contents.elements).map(due).collect()
 }
 
-/// All that is seen again, wherever those elements may have come.
+/// Returns the observations that set the deadlines in `dues`, for every moment at which a push can have happened.
 fn because(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
     let sights = Sights::of(contents);
     let moments = dues.iter().flat_map(|&(_, each)| sights.after(contents, each)).flatten();
     moments.filter_map(|moment| contents.moments.ends.get(moment as usize).copied()).collect()
 }
 
-/// For each moment the one by which something below whatever comes then is taken, or seen; or by which nothing is found.
+/// For an element pushed at each moment, the deadline set by a pop or peek below it, or by an empty result.
 struct Sights {
     taken: Vec<u32>,
     seen: Vec<u32>,
@@ -106,10 +105,10 @@ impl Sights {
         Self { taken: next_sight(contents, false), seen: next_sight(contents, true) }
     }
 
-    /// For each time at which an element was on top, and each moment at which that may have been: when another one is seen.
+    /// Returns, for the push and each peek of `element`, the deadline that each moment of its window would imply.
     fn after<'a>(&'a self, contents: &'a Contents, element: u32) -> impl Iterator<Item = Vec<u32>> + 'a {
         let looks = contents.shows(element).map(|(_, window)| window);
-        let last_look = looks.clone().last().map_or(0, |last| last.first); // before it, it may be seen itself
+        let last_look = looks.clone().last().map_or(0, |last| last.first); // until then, peeks may return it
         let next = move |moment: u32| if moment < last_look { &self.taken } else { &self.seen }[moment as usize];
         let added = contents.elements[element as usize].added;
         let came = (added.first..=added.last).map(|moment| self.seen[moment as usize]).collect();

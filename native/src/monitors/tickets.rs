@@ -9,7 +9,7 @@ use super::{Decision, Object, Operations, NEVER};
 pub const TAKE: u8 = 0;
 pub const LOOK: u8 = 1;
 
-/// The next number.
+/// The sequential model: the next ticket.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Tickets(u32);
 
@@ -21,7 +21,6 @@ impl Object for Tickets {
     }
 }
 
-/// O(operations).
 pub fn decide(operations: &Operations) -> Decision {
     let told = || (0..operations.len()).filter(|&each| !operations.is_pending(each));
     let is_take = |each: usize| operations.deed[each] == TAKE;
@@ -58,7 +57,7 @@ pub fn decide(operations: &Operations) -> Decision {
     }
 }
 
-/// Of the first one, which ended before the second began, and what had to be taken before it.
+/// Returns the core of an inversion. If its second take is pending, adds the earlier operations with high results.
 fn core(operations: &Operations, first: u32, second: u32) -> Vec<u32> {
     if !operations.is_pending(second as usize) {
         return vec![first, second];

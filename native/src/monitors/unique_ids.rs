@@ -4,7 +4,7 @@ use super::{Decision, Object, Operations, NEVER};
 
 pub const TAKE: u8 = 0;
 
-/// Which ids were given out. It cannot know the next one, and takes the word of whoever got it.
+/// The sequential model: the ids issued so far. It cannot predict the next id, so it accepts any new one.
 #[derive(Default)]
 pub struct UniqueIds(Vec<bool>);
 
@@ -23,7 +23,6 @@ impl Object for UniqueIds {
     }
 }
 
-/// O(operations). Those that never heard an id may have got none.
 pub fn decide(operations: &Operations) -> Decision {
     let told = (0..operations.len() as u32).filter(|&each| !operations.is_pending(each as usize));
     let mut owner = vec![];

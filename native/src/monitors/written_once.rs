@@ -14,19 +14,19 @@ use crate::parted::parted;
 /// Operations that contradict each other.
 pub type Contradiction = Vec<u32>;
 
-/// The values that were there.
+/// The values that a register held, linked into chains.
 pub struct Values<'a> {
     operations: &'a Operations,
-    /// Who wrote each; NEVER for that at the start, and for those that nobody wrote.
+    /// The operation that wrote each value, or NEVER for the initial value and unwritten values.
     writer: Vec<u32>,
-    /// A completed operation that says that it was there; NEVER where none does.
+    /// For each value, a completed operation that proves that the register held it, or NEVER.
     shown: Vec<u32>,
-    /// The value that came right behind it, where who wrote that named it.
+    /// For each value, the value with which a `CAS` or `SWAP` replaced it.
     next: Vec<u32>,
 }
 
 impl<'a> Values<'a> {
-    /// None where two wrote the same.
+    /// Returns None if a value is written twice or the initial value is written.
     pub fn of(operations: &'a Operations) -> Option<Self> {
         let named = (0..operations.len()).flat_map(|each| [left(operations, each), found(operations, each)]);
         let count = named.flatten().max().unwrap_or(NULL) as usize + 1;
@@ -40,7 +40,7 @@ impl<'a> Values<'a> {
         Some(Self { operations, writer, shown: vec![NEVER; count], next: vec![NEVER; count] })
     }
 
-    /// When all took effect that did and were not refused.
+    /// Orders the operations that took effect, except for failed `CAS` operations.
     pub fn order(&mut self) -> Result<Arrangement, Contradiction> {
         self.show()?;
         self.link()?;
@@ -63,7 +63,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// Tell which values were there: what a completed operation left or found, and what led to that.
+    /// Finds the values that the register held: those that completed operations used, and their predecessors.
     fn show(&mut self) -> Result<(), Contradiction> {
         let completed = || (0..self.operations.len()).filter(|&each| !self.operations.is_pending(each));
         for (value, each) in completed().filter_map(|each| Some((left(self.operations, each)?, each))) {
@@ -83,7 +83,7 @@ impl<'a> Values<'a> {
         Ok(())
     }
 
-    /// Whoever found a value and left another came right behind it, and nobody else did.
+    /// Links each value to the one that replaced it by `CAS` or `SWAP`. There can be only one.
     fn link(&mut self) -> Result<(), Contradiction> {
         for each in 0..self.operations.len() {
             let (Some(value), Some(before)) = (left(self.operations, each), found(self.operations, each)) else {
@@ -100,7 +100,7 @@ impl<'a> Values<'a> {
         Ok(())
     }
 
-    /// The rank of each value, chain by chain, and the ranks at which chains begin, with the end.
+    /// Returns the rank of each value, chain by chain, and the offsets that delimit the chains.
     fn chains(&self) -> Result<(Vec<u32>, Vec<u32>), Contradiction> {
         let (mut rank, mut starts, mut count) = (vec![NEVER; self.writer.len()], vec![], 0);
         let is_head = |&value: &usize| {
@@ -122,14 +122,14 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// What says that there were values each of which came right behind another one.
+    /// Returns the evidence for a cycle of values that each replaced the previous one.
     fn circle(&self, value: u32) -> Contradiction {
         let next = |&each: &u32| Some(self.next[each as usize]).filter(|&next| next != value);
         let around = std::iter::successors(Some(value), next);
         around.map(|value| self.shown[value as usize]).collect()
     }
 
-    /// Where an operation stands among all that took effect: who wrote a value, and then who saw it.
+    /// Returns an operation's level: a value's writer comes before its readers. None if it took no effect.
     fn place(&self, each: u32, rank: &[u32]) -> Option<usize> {
         if let Some(value) = left(self.operations, each as usize) {
             return Some(2 * rank[value as usize] as usize).filter(|_| self.shown[value as usize] != NEVER);
@@ -138,10 +138,10 @@ impl<'a> Values<'a> {
         seen.map(|value| 2 * rank[value as usize] as usize + 1)
     }
 
-    /// The time that the operations of a chain need for themselves, if they can follow each other. Its head was there since then.
+    /// Checks a chain against real-time order and returns its zone. `since` is 0 for the initial chain, else NEVER.
     fn zone(&self, chain: &[u32], rank: &[u32], since: u32) -> Result<Zone, Contradiction> {
         let (mut zone, mut level) = (Zone { first_end: since, ..Zone::EMPTY }, None);
-        let (mut latest, mut latest_here) = (NEVER, NEVER); // which began last, of those of lower levels, and of all
+        let (mut latest, mut latest_here) = (NEVER, NEVER); // last invoked: of lower levels, and of all
         for &each in chain {
             let (began, ended) = (self.operations.began[each as usize], self.operations.ended[each as usize]);
             if std::mem::replace(&mut level, self.place(each, rank)) != self.place(each, rank) {
@@ -156,7 +156,7 @@ impl<'a> Values<'a> {
         Ok(zone)
     }
 
-    /// Likewise who would have written a value of these chains besides, had it not been refused.
+    /// Returns the core plus each failed `CAS` that would have written a value of the core's chains.
     pub fn with_refused(&self, mut core: Contradiction) -> Contradiction {
         let refused = refusals::refused(self.operations);
         if refused.is_empty() {
@@ -177,13 +177,13 @@ impl<'a> Values<'a> {
         core
     }
 
-    /// What says that a chain lasts as long as it does.
+    /// Returns the operations that prove the extent of a chain's zone.
     fn ends(&self, chain: &[u32]) -> Contradiction {
         let first_end = chain.iter().min_by_key(|&&each| self.operations.ended[each as usize]);
-        self.proof(&[*first_end.expect("chains have operations"), *chain.iter().max().expect("likewise")], chain)
+        self.proof(&[*first_end.expect("not empty"), *chain.iter().max().expect("not empty")], chain)
     }
 
-    /// These of a chain, who shows those of them that are pending, and all that tell what they replaced by their answer.
+    /// Returns `some`, the evidence that the pending ones among them took effect, and the swaps that link the chain.
     fn proof(&self, some: &[u32], chain: &[u32]) -> Contradiction {
         let shown = |&each: &u32| left(self.operations, each as usize).map(|value| self.shown[value as usize]);
         let swaps = chain.iter().filter(|&&each| self.operations.deed[each as usize] == SWAP);

@@ -6,21 +6,21 @@
 use super::NEVER;
 use crate::parted::parted;
 
-/// Among so many zones that began last one is looked for that can be moved.
+/// The number of most recently invoked zones that `Timetable::fill` considers for a move.
 const AT_ONCE: usize = 64;
 
-/// When an operation of a zone ended first, and when one began last.
+/// The earliest completion and the latest invocation of a group of operations.
 #[derive(Clone, Copy, Debug)]
 pub struct Zone {
     pub first_end: u32,
     pub last_beginning: u32,
 }
 
-/// Two zones, by their places, that need the same moment; the first one lasts.
+/// The indices of two zones that need the same moment. The first is a forward zone.
 pub struct Clash(pub usize, pub usize);
 
 impl Zone {
-    /// That of no operation yet.
+    /// The zone of no operations.
     pub const EMPTY: Zone = Zone { first_end: NEVER, last_beginning: 0 };
 
     pub fn add(&mut self, began: u32, ended: u32) {
@@ -33,18 +33,18 @@ impl Zone {
     }
 }
 
-/// The zones in an order that real time allows, or two that have none. O(zones + places).
+/// Returns the zone indices in an order that respects real time, or two zones that conflict.
 ///
-/// No operation has a place after `latest`, and at least one of each zone ended.
+/// `latest` is the position of the last event.
 pub fn ordered(zones: Vec<Zone>, latest: u32) -> Result<Vec<u32>, Clash> {
     Timetable::of(zones, latest).map(|timetable| timetable.order())
 }
 
-/// When each zone has the object to itself, from that moment on if it lasts: as early as can be, unless it was moved.
+/// The moment at which each zone takes effect (a forward zone: starts). It is the earliest one, unless moved.
 pub struct Timetable {
     zones: Vec<Zone>,
     moments: Vec<u32>,
-    /// For each place the last zone that began to last by then.
+    /// For each position, the last forward zone that starts at or before it.
     lasting: Vec<u32>,
     was_moved: Vec<bool>,
 }
@@ -68,7 +68,7 @@ impl Timetable {
         parted(by_moment, self.lasting.len()).0
     }
 
-    /// Moves for each of these spans a zone into it that can be there, and has not been moved yet; whether there was any.
+    /// Tries to move one backward zone into each span, and returns whether any moved. A zone moves at most once.
     pub fn fill(&mut self, spans: &[(u32, u32)]) -> bool {
         let brief = (0..).zip(&self.zones).filter(|(_, zone)| !zone.lasts());
         let by_beginning = brief.map(|(number, zone)| (zone.last_beginning as usize, number));
@@ -88,7 +88,7 @@ impl Timetable {
         has_moved
     }
 
-    /// The first place from this one on at which no zone lasts.
+    /// Returns the first position from `place` on that is not inside a forward zone.
     fn spared(&self, place: u32) -> u32 {
         match self.lasting[place as usize] {
             NEVER => place,
@@ -97,7 +97,7 @@ impl Timetable {
     }
 }
 
-/// For each place the last zone that began to last by then.
+/// Returns for each position the last forward zone that starts at or before it. Fails if two of them overlap.
 fn lasting(zones: &[Zone], latest: u32) -> Result<Vec<u32>, Clash> {
     let mut found = vec![NEVER; latest as usize + 1];
     (0..)

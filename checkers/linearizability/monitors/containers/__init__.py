@@ -1,6 +1,7 @@
-"""What queues, stacks, priority queues and bags have in common: elements come, are seen, and go.
+"""Shared code of the monitors for queues, stacks, priority queues and bags.
 
-`deciding` has the way that all of them go; the others are its parts, as in `native/src/monitors/containers/`.
+`monitor` holds the common algorithm, and the other modules its data structures. The package mirrors
+`native/src/monitors/containers/`.
 """
 
 from .both_orders import in_both

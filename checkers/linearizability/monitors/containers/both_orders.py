@@ -1,4 +1,4 @@
-"""An order of things that keeps to two others: whatever ends before something begins comes before it, in either."""
+"""Topological sort of the union of two interval orders."""
 
 from __future__ import annotations
 
@@ -8,13 +8,16 @@ from .moments import Window
 
 
 def in_both(orders: Sequence[Sequence[Window]]) -> tuple[list[int], tuple[int, int] | None]:
-    """Such an order; or two things of which each has to come before the other, the first one in the first order."""
+    """Return an order consistent with both lists of windows, and a conflicting pair if there is no such order.
+
+    In a conflicting pair (a, b), a precedes b in the first interval order and b precedes a in the second.
+    """
     count = len(orders[0])
     by_first = [sorted(range(count), key=lambda each: windows[each].first) for windows in orders]
     by_last = [sorted(range(count), key=lambda each: windows[each].last) for windows in orders]
     free_in, is_done = [0] * count, [False] * count
     begun, ended = [0, 0], [0, 0]
-    order: list[int] = []  # a queue, too: what is free, and then done
+    order: list[int] = []  # also the queue of items that are ready
     for done in range(count):
         for side, windows in enumerate(orders):
             while is_done[by_last[side][ended[side]]]:

@@ -1,4 +1,4 @@
-"""What contradicts itself."""
+"""Conflicts between the operations on a container."""
 
 from __future__ import annotations
 
@@ -8,24 +8,20 @@ from .contents import Element
 from .moments import Window
 
 
-class Clash(Exception):  # it is no error: it is what was looked for
-    """Operations that contradict each other, together with all that tells of the same elements.
-
-    Attributes:
-        operations: those.
-    """
+class Clash(Exception):  # a result, not an error
+    """Raised with operations that conflict when combined with all other operations on the same elements."""
 
     def __init__(self, operations: Iterable[int]) -> None:
         self.operations = list(operations)
 
     @classmethod
     def between(cls, *elements: Element) -> Clash:
-        """Elements that contradict each other."""
+        """Return a conflict between these elements."""
         return cls(element.adder for element in elements)
 
     @classmethod
     def covered(cls, among: Iterable[Element], operation: int, window: Window) -> Clash:
-        """An operation for which some of these elements were in the way at each moment, one after the other."""
+        """Return the conflict of `operation` with elements of `among` whose lifetimes together cover its window."""
         by_end = sorted(among, key=lambda element: element.added.last)
         moment, came, cover = window.first, 0, list[Element]()
         while moment <= window.last:

@@ -1,8 +1,8 @@
-"""What the answers tell of each element: `ADD` puts one in, `TAKE` takes one out, `LOOK` shows one and leaves it there.
+"""The lifetime of each element of a container, derived from the results.
 
-The last two answer null where there is none. No element is added twice, so that an answer tells which one was meant. All that is
-known of an element are the windows in which it came and went. It is certainly inside between them: after the last moment of
-the one, before the first of the other.
+`ADD` inserts an element, `TAKE` removes one, and `LOOK` returns one without removing it. The last two return null if
+the container is empty. Each element is added at most once, so a result identifies its add. An element has one window
+for its insertion and one for its removal, and is certainly present strictly between the two.
 """
 
 from __future__ import annotations
@@ -17,30 +17,27 @@ from .moments import Moments, Window
 ADD, TAKE, LOOK = range(3)
 
 
-class ElementClash(Exception):  # it is no error: it is what was looked for
-    """Answers about one element that contradict each other.
-
-    Attributes:
-        core: those operations.
-    """
+class ElementClash(Exception):  # a result, not an error
+    """Raised if the results about one element contradict each other. `core` holds those operations."""
 
     def __init__(self, *operations: int) -> None:
         self.core = Core(sorted(set(operations)))
 
 
-class Repeated(Exception):  # it is no error: the search decides instead
-    """An element was added twice, or it is null."""
+class Repeated(Exception):  # not an error: the search takes over
+    """Raised if an element is null or is added twice."""
 
 
 class Element(msgspec.Struct):
-    """What is known of an element.
+    """The operations on one element, and its lifetime.
 
     Attributes:
-        adder, taker: the operation that added it, and the one that took it; None where nobody is known to have.
-        rank: what was given with it: in a priority queue lower ones go first.
-        added, taken: when that may have happened.
-        seen: the moment by which somebody has seen it, be it to take it.
-        looks: the operations that looked at it, in the order in which they began.
+        adder: The operation that added it.
+        taker: The operation that removed it, or None if none is known.
+        rank: Its priority. A priority queue returns lower ranks first.
+        added, taken: The windows in which it can have been added and removed.
+        seen: The moment by which a take or peek has certainly observed it.
+        looks: The peeks that returned it, in invocation order.
     """
 
     adder: int
@@ -53,17 +50,17 @@ class Element(msgspec.Struct):
 
 
 class Contents:
-    """What the answers tell.
+    """The operations on a container, grouped by element.
 
     Attributes:
-        moments: the moments of the operations.
-        elements: in the order in which their additions began.
-        vain: operations that found nothing.
-        unheard: operations that may have taken something: nobody heard the answer.
+        moments: The time scale, and the window of each operation.
+        elements: The elements, in the invocation order of their adds.
+        empty_takes: The takes and peeks that found the container empty.
+        pending_takes: The pending takes, each of which may have removed an element.
 
     Raises:
-        ElementClash: some of them cannot all be true of one element.
-        Repeated: they do not tell it.
+        ElementConflict: The results about one element contradict each other.
+        DuplicateElement: An element is null or is added twice.
     """
 
     def __init__(self, operations: Operations) -> None:
@@ -81,7 +78,7 @@ class Contents:
             self._check(element)
 
     def take(self, element: Element, taker: int | None, taken: Window) -> None:
-        """Say who took an element, and when; then it came before anybody saw it, and went when nobody would see it any more."""
+        """Record an element's removal, and narrow its windows: it is added before and removed after every peek."""
         looks = [self.moments.windows[look] for look in element.looks]
         last_look = looks[-1].first if looks else 0
         element.taker = taker
@@ -90,11 +87,10 @@ class Contents:
         element.taken = Window(max(taken.first, last_look, element.added.first), taken.last)
 
     def story(self, element: Element) -> list[int]:
-        """All operations on an element."""
         return [element.adder, *(show for show, _ in self.shows(element))]
 
     def shows(self, element: Element) -> Iterator[tuple[int, Window]]:
-        """The operations that show an element, the one that takes it last, each with the moments at which it is there for them."""
+        """Yield an element's peeks and then its take, each with the window in which it can observe the element."""
         for look in element.looks:
             first, last = self.moments.windows[look]
             yield look, Window(max(first, element.added.first), min(last, element.taken.last))
@@ -102,7 +98,7 @@ class Contents:
             yield element.taker, element.taken
 
     def about(self, operation: int) -> int | None:
-        """The number of the element that an operation adds, takes or shows."""
+        """Return the index of the element that an operation adds or returns, if any."""
         is_add = self._operations.deed[operation] == ADD
         return self._element_of.get((self._operations.first if is_add else self._operations.answer)[operation])
 
@@ -135,7 +131,7 @@ class Contents:
             element.taker, element.taken = each, self.moments.windows[each]
 
     def _check(self, element: Element) -> None:
-        """Nobody saw it before it came, or after it had gone."""
+        """Check that an element was not observed before its insertion or after its removal."""
         if element.taken.first > element.taken.last:
             assert element.taker is not None
             raise ElementClash(element.adder, element.taker, *element.looks[-1:])

@@ -1,4 +1,9 @@
-"""What decides all containers: an order as long as every take was answered, and what those may have taken that were not."""
+"""The algorithm common to all container monitors: it resolves pending takes and minimizes conflicts.
+
+Pending takes are first assigned greedily to the elements that must be removed, earliest deadline first. If that gives
+no linearization, the problem is relaxed so that pending takes may remove any number of elements. A conflict in the
+relaxed problem refutes the history; otherwise it is left undecided.
+"""
 
 from __future__ import annotations
 
@@ -17,12 +22,12 @@ from .moments import Window
 
 
 class Discipline(NamedTuple):
-    """A kind of container.
+    """The parts of the algorithm that depend on the kind of container.
 
     Attributes:
-        order: an order that explains every answer; it raises a Clash where something contradicts itself.
-        due: for each element the moment by which it must have gone, as far as others show it.
-        because: the operations that show that, given such moments with their elements.
+        order: Returns a linearization, or raises `Conflict`.
+        deadlines: Returns for each element the moment by which other results require it to be removed.
+        evidence: Returns the operations that impose the given (deadline, element) pairs.
     """
 
     order: Callable[[Contents], list[int]]
@@ -31,12 +36,12 @@ class Discipline(NamedTuple):
 
 
 def of_one(contents: Contents, dues: Sequence[tuple[int, int]]) -> Iterable[int]:
-    """An element has to go where one other operation shows something else: the one that ends right then."""
+    """Return the operation that completes at each deadline, for containers in which one operation imposes it."""
     return [contents.moments.ends[due] for due, _ in dues]
 
 
 def decide(kind: Discipline, operations: Operations) -> Linearization | Core | None:
-    """What is to be said of the operations on such a container."""
+    """Return a linearization or a core for a container, or None if the history is undecided."""
     try:
         contents = Contents(operations)
         order = _order(kind, contents)
@@ -50,7 +55,7 @@ def decide(kind: Discipline, operations: Operations) -> Linearization | Core | N
 
 
 def _order(kind: Discipline, contents: Contents) -> list[int] | None:
-    """An order, or none where nobody can say what was taken by those whose answer got lost."""
+    """Return a linearization, or None if it is unclear which elements the pending takes removed."""
     if not contents.unheard:
         return kind.order(contents)
     _taken_in_time(kind, contents)
@@ -62,7 +67,7 @@ def _order(kind: Discipline, contents: Contents) -> list[int] | None:
 
 
 def _taken_in_time(kind: Discipline, contents: Contents) -> None:
-    """Let those whose answer nobody heard take what had to go, the earliest of them what had to go first."""
+    """Assign pending takes to the elements that must be removed, the earliest take to the earliest deadline."""
     moments, due = contents.moments, kind.due(contents)
     stayed = (each for each, element in enumerate(contents.elements) if element.taker is None)
     dues = sorted((due[each], each) for each in stayed if due[each] < moments.last)
@@ -75,7 +80,7 @@ def _taken_in_time(kind: Discipline, contents: Contents) -> None:
 
 
 def _taken_at_will(contents: Contents) -> None:
-    """Let everything go that stayed, as if each of those whose answer nobody heard could take as much as it likes."""
+    """Allow every remaining element to be removed at any time after the first pending take began."""
     window = Window(contents.moments.windows[contents.unheard[0]].first, contents.moments.never)
     for element in contents.elements:
         if element.taken.last >= contents.moments.last:
@@ -83,7 +88,7 @@ def _taken_at_will(contents: Contents) -> None:
 
 
 def _refusal(kind: Discipline, operations: Operations, contents: Contents, clash: Clash) -> Core:
-    """As little of what contradicts itself as does so."""
+    """Shrink a conflict to a minimal core, first by whole elements and then by peeks."""
 
     def is_refused(core: Iterable[int]) -> bool:
         try:
@@ -104,6 +109,5 @@ def _refusal(kind: Discipline, operations: Operations, contents: Contents, clash
 
 
 def _only(operations: Operations, numbers: Sequence[int]) -> Operations:
-    """The operations of these numbers alone, in their order."""
     columns = {name: getattr(operations, name) for name in ("deed", "first", "second", "answer", "began", "ended")}
     return replace(operations, **{name: [column[each] for each in numbers] for name, column in columns.items()})

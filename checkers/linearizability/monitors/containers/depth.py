@@ -1,24 +1,24 @@
-"""How many elements are certainly inside at each moment, while they are left out one by one."""
+"""Counts the elements that are certainly present at each moment, as elements are removed one by one."""
 
 from __future__ import annotations
 
 from typing import Final
 
 TAKEN: Final = 2**30
-"""More than there can be: the depth of a moment that was taken."""
+"""The depth given to a moment that was already taken, larger than any real depth."""
 
 
 class Depth:
-    """A segment tree over moments: node n is above 2n and 2n + 1, and the last half of the nodes are the moments."""
+    """A segment tree over moments. Node n has the children 2n and 2n + 1, and the second half are the leaves."""
 
     def __init__(self, never: int) -> None:
         self._size = 1 << (never - 1).bit_length()
-        self._least = [0] * (2 * self._size)  # the least depth in each node, as far as the nodes above it add nothing
-        self._more = [0] * (2 * self._size)  # what each node adds to all in it: to the depth,
-        self._sum = [0] * (2 * self._size)  # and to the sum of the elements that make it up
+        self._least = [0] * (2 * self._size)  # the minimum depth below each node, ignoring its ancestors
+        self._more = [0] * (2 * self._size)  # what each node adds to the depth of its whole range
+        self._sum = [0] * (2 * self._size)  # what it adds to the sum of element indices
 
     def count(self, element: int, times: int, after: int, before: int) -> None:
-        """Count an element once more, or once less, at all moments after one and before another."""
+        """Add an element (`times` is 1) or remove it (-1) at all moments strictly between `after` and `before`."""
         left, right = self._size + after + 1, self._size + before
         if left >= right:
             return
@@ -35,7 +35,7 @@ class Depth:
             self._settle(moment)
 
     def take(self, depth: int) -> tuple[int, int] | None:
-        """Take the first moment of this depth, which has to be the least, and tell the sum of the elements there."""
+        """Take the first moment at `depth`, if that is the minimum. Return it and the sum of its element indices."""
         if self._least[1] != depth:
             return None
         node, elements = 1, self._sum[1]

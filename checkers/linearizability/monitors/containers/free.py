@@ -1,4 +1,4 @@
-"""Moments at which nothing is in the way."""
+"""Tracks the moments that no element blocks."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 
 class Free:
-    """From each moment up to `count` on the next such one, as far as it is known (a union-find structure)."""
+    """A union-find structure that maps each moment up to `count` to the next free moment."""
 
     def __init__(self, count: int) -> None:
         self._next = list(range(count + 1))
 
     def next(self, moment: int) -> int:
-        """The next free moment from this one on."""
+        """Return the first free moment from `moment` on."""
         following = self._next
         while following[moment] != moment:
             following[moment] = following[following[moment]]
@@ -20,12 +20,12 @@ class Free:
         return moment
 
     def close(self, after: int, before: int) -> None:
-        """From after one moment to before another, something is in the way."""
+        """Block the moments strictly between `after` and `before`."""
         for _ in self.taken(after + 1, before):
             pass
 
     def taken(self, first: int, before: int) -> Iterator[int]:
-        """The free moments from one on that are before another, each of which is closed."""
+        """Yield and block each free moment in `range(first, before)`."""
         moment = self.next(first)
         while moment < before:
             yield moment

@@ -1,4 +1,4 @@
-"""The smallest part that is still refused."""
+"""Shrinks a refuted set of items to a minimal one."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ Thing = TypeVar("Thing")
 
 
 def least(things: Sequence[Thing], is_refused: Callable[[Sequence[Thing]], bool]) -> list[Thing]:
-    """What cannot be left out if the rest is to be refused. Whatever has a part that is refused has to be so, too.
+    """Return a minimal subset of `items` that is still refuted. Every superset of a refuted set must be refuted.
 
-    Looks at halves first, since what contradicts itself is mostly close together.
+    Tries contiguous halves first, because conflicting items are usually close together.
     """
     left: Sequence[Thing] | None = things
     while left is not None:

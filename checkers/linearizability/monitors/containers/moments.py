@@ -1,6 +1,7 @@
-"""Real time as a row of moments: one just before each end of an operation, and one after all.
+"""Discretizes real time into moments: one just before each completion, and one after the last.
 
-What happens between two ends may as well happen just before the later one, so no order needs more of them.
+Anything that happens between two completions can be delayed until just before the later one, so these moments are
+enough to express every linearization.
 """
 
 from __future__ import annotations
@@ -12,20 +13,20 @@ from ..operations import Operations
 
 
 class Window(NamedTuple):
-    """The moments at which something may have happened, both included."""
+    """An inclusive range of moments."""
 
     first: int
     last: int
 
 
 class Moments:
-    """The moments of these operations.
+    """The moments of a set of operations.
 
     Attributes:
-        windows: when each operation may have taken effect.
-        ends: the operation that ends right after each moment.
-        last: the moment after all ends.
-        never: later than any moment: when that happens which never does.
+        windows: The moments at which each operation can take effect.
+        ends: The operation that completes right after each moment.
+        last: The moment after all completions.
+        never: A sentinel later than every moment, for something that does not happen.
     """
 
     def __init__(self, operations: Operations) -> None:

@@ -1,4 +1,4 @@
-"""An order in which elements come and go between operations on others that they must not cross."""
+"""Builds a linearization in which element lifetimes nest between marks that they must not cross."""
 
 from __future__ import annotations
 
@@ -9,24 +9,24 @@ from .contents import Contents, Element
 
 
 class Nested:
-    """Operations with their moments, and their places at these.
+    """A partial linearization, as a moment and a position within that moment for each operation.
 
-    Begins with the operations that found nothing, at moments of which no element is certainly inside.
+    It starts with the operations that found the container empty, at moments when no element is certainly present.
     """
 
     def __init__(self, contents: Contents, vain: Iterable[tuple[int, int]]) -> None:
         self._placed: list[tuple[int, int, int]] = []
-        self._before = [0] * (contents.moments.never + 1)  # at each moment the places that are taken
+        self._before = [0] * (contents.moments.never + 1)  # the positions used at each moment
         self._behind = [0] * (contents.moments.never + 1)
-        self._marks: list[int] = []  # the moments that elements must not cross any more
+        self._marks: list[int] = []  # the moments that later elements must not cross
         for moment, each in vain:
             self._place_behind(moment, each)
             self.mark(moment)
 
     def place(self, element: Element, operations: Sequence[tuple[int, int]]) -> list[int]:
-        """Place the operations on an element, which are given as they follow each other, between the marks where it came and went.
+        """Place an element's (moment, operation) pairs, given in order, between the two marks around its lifetime.
 
-        Returns the moments at which they take effect.
+        Returns the moments at which the operations take effect.
         """
         at = bisect_left(self._marks, element.taken.first)
         left = self._marks[at - 1] if at else 0
@@ -43,13 +43,13 @@ class Nested:
         return moments
 
     def mark(self, moment: int) -> None:
-        """From now on no element comes before this moment and goes after it."""
+        """Forbid elements placed from now on to be added before `moment` and removed after it."""
         at = bisect_left(self._marks, moment)
         if self._marks[at : at + 1] != [moment]:
             self._marks.insert(at, moment)
 
     def order(self) -> list[int]:
-        """All that was placed."""
+        """Return the placed operations in linearization order."""
         return [each for _, _, each in sorted(self._placed)]
 
     def _place_behind(self, moment: int, each: int) -> None:

@@ -1,4 +1,4 @@
-"""Elements that lie on each other, from the bottom to the top."""
+"""Orders the elements of a stack from the bottom up."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from .waiting import Waiting
 
 
 class Pile:
-    """The pile of some elements, which are told by their numbers.
+    """The state of the bottom-up ordering of stack elements, which are identified by index.
 
     Attributes:
-        moments: when each operation takes effect.
+        moments: The moment at which each operation takes effect.
     """
 
     def __init__(self, contents: Contents, elements: Sequence[int]) -> None:
@@ -32,17 +32,17 @@ class Pile:
             operations += [(window, show, each) for show, window in looks]
         self._operations = [(operation, element) for _, operation, element in operations]
         self._waiting = Waiting([window for window, _, _ in operations])
-        self._left = {each: 1 + len(shown[each]) for each in elements}  # operations that wait for their moment
-        self._alone: dict[int, list[int]] = {each: [] for each in elements}  # moments at which it is the only one
+        self._left = {each: 1 + len(shown[each]) for each in elements}  # the number of operations without a moment
+        self._alone: dict[int, list[int]] = {each: [] for each in elements}  # moments at which it is the only element
         self._depth = Depth(contents.moments.never)
         for each in elements:
             self._count(each, 1)
 
     def order(self) -> list[int]:
-        """The elements in order; what lies on one comes right after it.
+        """Return the elements bottom-up, each followed directly by those on top of it.
 
         Raises:
-            Clash: some contradict each other, since none of them can be below the others.
+            Conflict: None of the remaining elements can be at the bottom.
         """
         order: list[int] = []
         clear: list[int] = []
@@ -65,7 +65,7 @@ class Pile:
         return order
 
     def _serve(self, among: range, moment: int, free: list[int]) -> None:
-        """Let all of these operations happen that can do so at this moment; note elements for which none waits any more."""
+        """Assign `moment` to each operation in `among` that allows it. Append fully assigned elements to `free`."""
         while (found := self._waiting.take(among, moment)) is not None:
             operation, element = self._operations[found]
             if operation not in self.moments:

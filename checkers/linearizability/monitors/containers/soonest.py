@@ -1,4 +1,4 @@
-"""By when something must have gone, since others show what it would hide."""
+"""Computes removal deadlines: an element must be gone before an operation observes something that it would hide."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from .contents import Contents
 
 
 class Soonest:
-    """The earliest end of windows that begin after a moment (a Fenwick tree over their beginnings, the last one first).
+    """A Fenwick tree that finds the earliest end among the windows that start after a given moment.
 
-    Begins with the operations that found nothing.
+    It is indexed by window start, in reverse, and initially holds the operations that found the container empty.
     """
 
     def __init__(self, contents: Contents) -> None:
@@ -17,14 +17,13 @@ class Soonest:
             self.note(*contents.moments.windows[each])
 
     def note(self, first: int, last: int) -> None:
-        """Add a window."""
         at = len(self._ends) - 1 - first
         while at < len(self._ends):
             self._ends[at] = min(self._ends[at], last)
             at += at & -at
 
     def after(self, moment: int) -> int:
-        """The earliest end of what begins after this moment; never, where nothing does."""
+        """Return the earliest end of a window that starts after `moment`, or `never` if there is none."""
         at, soonest = len(self._ends) - 2 - moment, self._ends[0]
         while at > 0:
             soonest = min(soonest, self._ends[at])

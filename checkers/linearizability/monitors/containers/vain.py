@@ -1,6 +1,6 @@
-"""When operations found a container empty: at moments at which no element is certainly inside.
+"""Places the takes and peeks that found a container empty, at moments when no element is certainly present.
 
-Such a moment parts a history: what can have gone by then did so, and all else came afterwards.
+Each such moment splits the history: elements that can be removed by then are, and all others are added afterwards.
 """
 
 from __future__ import annotations
@@ -14,10 +14,10 @@ from .free import Free
 
 
 def vain_moments(contents: Contents, free: Free) -> list[tuple[int, int]]:
-    """When each of them did, if nothing else is in the way.
+    """Return the earliest possible (moment, operation) for each operation that found the container empty.
 
     Raises:
-        Clash: one of them cannot have.
+        Conflict: The container was certainly not empty during one of them.
     """
     for element in contents.elements:
         free.close(element.added.last, element.taken.first)
@@ -32,7 +32,7 @@ def vain_moments(contents: Contents, free: Free) -> list[tuple[int, int]]:
 
 
 class Vain:
-    """The parts of a history between the moments at which somebody found nothing, and its steps: no two parts share one."""
+    """Splits a history into parts at its empty moments, and numbers steps so that no two parts share one."""
 
     def __init__(self, contents: Contents) -> None:
         chosen = vain_moments(contents, Free(contents.moments.never))
@@ -44,14 +44,14 @@ class Vain:
         self._steps = [(self.step(self.part(moment), moment), each) for moment, each in chosen]
 
     def part(self, gone: int) -> int:
-        """The part in which an element came and went that may have gone at this moment."""
+        """Return the part of an element whose earliest removal is at moment `gone`."""
         return self._before[gone]
 
     def step(self, part: int, moment: int) -> int:
-        """The place in a row of what happened in this part, at this moment or as soon as the part began."""
+        """Return the step of `moment` within `part`, or the part's first step if that is later."""
         began = self._moments[part - 1] if part else 0
         return max(moment, began) + part
 
     def row(self, adds: Iterable[tuple[int, int]], shows: Iterable[tuple[int, int]]) -> list[int]:
-        """All operations by their steps; at each of them those that add come first, and those that find nothing last."""
+        """Return all operations ordered by step. Within a step, adds come first and empty results last."""
         return [each for _, each in sorted([*adds, *shows, *self._steps], key=lambda stepped: stepped[0])]

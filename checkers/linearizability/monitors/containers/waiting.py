@@ -1,4 +1,4 @@
-"""Windows that wait for a moment."""
+"""Finds and removes windows that contain a given moment."""
 
 from __future__ import annotations
 
@@ -9,24 +9,24 @@ from .moments import Window
 
 
 class Waiting:
-    """A segment tree over windows: node n is above 2n and 2n + 1, and the last half of the nodes are the windows."""
+    """A segment tree over windows. Node n has the children 2n and 2n + 1, and the second half are the leaves."""
 
     def __init__(self, windows: Sequence[Window]) -> None:
         self._size = 1 << max(0, len(windows) - 1).bit_length()
         self._first = [window.first for window in windows]
-        self._last = [-1] * (2 * self._size)  # the latest end in each node; -1 where none waits any more
+        self._last = [-1] * (2 * self._size)  # the latest end below each node, or -1 if no window is left
         self._last[self._size : self._size + len(windows)] = [window.last for window in windows]
         for node in range(self._size - 1, 0, -1):
             self._last[node] = max(self._last[2 * node], self._last[2 * node + 1])
 
     def take(self, among: range, moment: int) -> int | None:
-        """Take the first of these windows that has this moment in it. They have to be in the order of their beginnings."""
+        """Remove and return the first window in `among` that contains `moment`. The range must be sorted by start."""
         begun = bisect_right(self._first, moment, among.start, among.stop)
         if begun == among.start:
             return None
         node = self._size + among.start
         while self._last[node] < moment:
-            while node % 2:  # up to where there is something on the right
+            while node % 2:  # climb until there is a right sibling
                 node //= 2
             if not node:
                 return None

@@ -1,4 +1,4 @@
-//! An order that an algorithm finds explains every answer, and a core has no order.
+//! Property: a monitor's order is a linearization, and its core has none.
 
 use super::Case;
 use crate::definition::{fault_of_core, is_explained};
@@ -35,11 +35,11 @@ impl<O: Object> Case for Decisions<O> {
     fn fault(&self, verdicts: &[Verdict]) -> Option<&'static str> {
         let Self { object, operations, .. } = self;
         match &verdicts[0] {
-            Verdict::Order(order) => (!is_explained(object, operations, order)).then_some("the order explains nothing"),
-            Verdict::Refuted { .. } if self.is_honest => Some("an honest object is refuted"),
+            Verdict::Order(order) => (!is_explained(object, operations, order)).then_some("the order is invalid"),
+            Verdict::Refuted { .. } if self.is_honest => Some("a linearizable history is refuted"),
             Verdict::Refuted { core, .. } => fault_of_core(object, operations, core),
             Verdict::Open => None,
-            Verdict::Wrong => Some("the order is not replayed"),
+            Verdict::Wrong => Some("the order failed the replay"),
         }
     }
 

@@ -1,4 +1,4 @@
-//! A history of several objects, in which some operations fail: each gets its verdict, and its first impossible event.
+//! Property: with several objects and failed operations, each object gets the right verdict and first impossible event.
 
 use super::Case;
 use crate::definition::{fault_of_core, has_order, is_explained};
@@ -8,9 +8,9 @@ use crate::monitors::history::{decide, History, Verdict};
 use crate::monitors::{Algorithm, Decision, Operations, NEVER, UNTOLD};
 use crate::object::{call, Object, Told};
 
-/// No small history has more values.
+/// An upper bound on the number of values in a small history.
 const VALUES: usize = 16;
-/// The events of an object are so far apart, with room for those of others, and for failures.
+/// The distance between one object's events, which leaves positions for other objects and for failures.
 const APART: u32 = 64;
 
 #[derive(Debug)]
@@ -52,7 +52,7 @@ impl<O: Object> Keys<O> {
         Self { object, algorithm, keys, rows }
     }
 
-    /// What was known of an object before a place, and the numbers that some rows have there.
+    /// Returns an object's history before position `place`, and the indices that `rows` have in it.
     fn before(&self, place: u32, key: usize, rows: &[u32]) -> (Operations, Vec<u32>) {
         let (mut known, mut numbers) = (vec![], vec![NEVER; self.rows.len()]);
         for (row, number) in self.rows.iter().zip(&mut numbers) {
@@ -69,11 +69,11 @@ impl<O: Object> Keys<O> {
         match verdict {
             Verdict::Order(order) => {
                 let (operations, order) = self.before(NEVER, key, order);
-                (!is_explained(&self.object, &operations, &order)).then_some("the order explains nothing")
+                (!is_explained(&self.object, &operations, &order)).then_some("the order is invalid")
             }
             Verdict::Refuted { event, core } => self.fault_of_event(key, &self.rows[*event as usize], core),
             Verdict::Open => None,
-            Verdict::Wrong => Some("the order is not replayed"),
+            Verdict::Wrong => Some("the order failed the replay"),
         }
     }
 
@@ -100,7 +100,7 @@ impl<O: Object> Keys<O> {
         self.rows.iter().map(of).collect()
     }
 
-    /// What was given first, second, or answered, as a `History` tells it.
+    /// Encodes the first operands (0), second operands (1) or results (2) as a column of `History`.
     fn told(&self, which: usize) -> Vec<i32> {
         self.column(|&Row { operation: Operation { call, answer, .. }, .. }| {
             let number = [call.first, call.second, answer.unwrap_or(0)][which] as i32;

@@ -1,4 +1,4 @@
-//! What is demanded of the algorithms.
+//! The properties that the algorithms must satisfy.
 
 mod decisions;
 mod keys;
@@ -14,20 +14,20 @@ use keys::Keys;
 use replay::Replay;
 use search::Search;
 
-/// A history that is put to an algorithm.
+/// One generated test case.
 pub trait Case {
-    /// What the algorithm says, of each object.
+    /// Runs the algorithm and returns its verdict on each object.
     fn verdicts(&self) -> Vec<Verdict>;
-    /// What the definition has against that.
+    /// Returns the reason why brute force rejects these verdicts, if it does.
     fn fault(&self, verdicts: &[Verdict]) -> Option<&'static str>;
     fn shown(&self) -> String;
 }
 
 pub struct Law {
     pub name: String,
-    /// How many of a hundred histories may be left open.
+    /// The percentage of histories that may be undecided.
     pub open_max: u64,
-    /// It draws one history where so many small ones are asked for.
+    /// The property runs one case per `rarity` requested histories.
     rarity: u64,
     draw: Box<dyn Fn(&mut Dice) -> Box<dyn Case>>,
 }
@@ -50,7 +50,7 @@ impl Law {
     }
 }
 
-/// The laws of an object, for the one of `ALGORITHMS` that decides it.
+/// Returns the properties of the monitor named `algorithm` on this object.
 pub fn direct<O: Object + Clone + 'static>(name: &str, algorithm: &str, object: O) -> Vec<Law> {
     let algorithm = named(algorithm);
     let decisions = |law: &str, rarity, shape| {
@@ -68,7 +68,7 @@ pub fn direct<O: Object + Clone + 'static>(name: &str, algorithm: &str, object: 
     ]
 }
 
-/// The law that an algorithm refutes none of these histories.
+/// Returns the property that a monitor refutes none of the histories from `draw`.
 pub fn honest<O: Object + Clone + 'static>(
     name: &str,
     algorithm: &str,
@@ -83,10 +83,10 @@ pub fn honest<O: Object + Clone + 'static>(
 }
 
 fn named(algorithm: &str) -> Algorithm {
-    ALGORITHMS.iter().find(|each| each.0 == algorithm).expect("it is an algorithm").1
+    ALGORITHMS.iter().find(|each| each.0 == algorithm).expect("the monitor exists").1
 }
 
-/// The law of the search, on objects whose states are the numbers below `states`.
+/// Returns the property of the search, for objects whose states are the numbers below `states`.
 pub fn searched<O: Object<State = u32> + 'static>(name: &str, states: u32, object: fn(&mut Dice) -> O) -> Law {
     Law::new(format!("search/{name}"), 1, move |dice| Search::drawn(object(dice), states, dice))
 }

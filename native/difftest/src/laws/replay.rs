@@ -1,4 +1,4 @@
-//! What certifies the orders of an algorithm accepts those that explain every answer, and no others.
+//! Property: a monitor's replay validation accepts exactly the valid linearizations.
 
 use super::Case;
 use crate::definition::is_explained;
@@ -15,7 +15,7 @@ pub struct Replay<O> {
 }
 
 impl<O: Object> Replay<O> {
-    /// An order that is nearly right: one operation is left out, put in, or moved.
+    /// Generates an almost valid order, by removing, inserting or moving one operation.
     pub fn drawn(object: O, algorithm: Algorithm, dice: &mut Dice) -> Self {
         let (operations, mut order) = loop {
             let (operations, _) = drawn(&object, dice, SMALL);
@@ -45,8 +45,8 @@ impl<O: Object> Case for Replay<O> {
 
     fn fault(&self, verdicts: &[Verdict]) -> Option<&'static str> {
         match (verdicts[0] != Verdict::Wrong, is_explained(&self.object, &self.operations, &self.order)) {
-            (true, false) => Some("a wrong order is accepted"),
-            (false, true) => Some("a right order is refused"),
+            (true, false) => Some("an invalid order is accepted"),
+            (false, true) => Some("a valid order is rejected"),
             _ => None,
         }
     }

@@ -1,4 +1,4 @@
-//! The search finds an order exactly where there is one.
+//! Property: the search finds a linearization if and only if one exists.
 
 use std::convert::Infallible;
 
@@ -21,7 +21,7 @@ impl<O: Object<State = u32>> Search<O> {
         Self { operations: drawn(&object, dice, SMALL).0, object, states }
     }
 
-    /// The first operation that asked and answered the same.
+    /// Returns the index of the first operation with the same call and result.
     fn form(&self, each: usize) -> u32 {
         let told = |each| (call(&self.operations, each), self.operations.answer[each]);
         (0..each).find(|&other| told(other) == told(each)).unwrap_or(each) as u32
@@ -65,8 +65,8 @@ impl<O: Object<State = u32>> Case for Search<O> {
     fn fault(&self, verdicts: &[Verdict]) -> Option<&'static str> {
         let Self { object, operations, .. } = self;
         match &verdicts[0] {
-            Verdict::Order(order) => (!is_explained(object, operations, order)).then_some("the order explains nothing"),
-            Verdict::Refuted { .. } => has_order(object, operations).then_some("there is an order"),
+            Verdict::Order(order) => (!is_explained(object, operations, order)).then_some("the order is invalid"),
+            Verdict::Refuted { .. } => has_order(object, operations).then_some("the history is linearizable"),
             _ => Some("the search gave up"),
         }
     }

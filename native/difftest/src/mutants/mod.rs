@@ -1,10 +1,11 @@
-//! The program as `benchmarks/mutants.py` builds it, with all mutants in it.
+//! The entry point for mutation testing. `benchmarks/mutants.py` builds it with all mutants compiled in.
 //!
 //!     upheld-difftest survey FOLDER MUTANTS HISTORIES
 //!     upheld-difftest try FOLDER MUTANT
 //!
-//! The survey runs the original once, and notes for each mutant the histories in which it would have computed something else. A
-//! mutant is tried on these alone, and brute force is asked only where its verdict is not that of the original.
+//! The survey runs the original code once, and records for each mutant the histories on which its expression would have
+//! a different value. A mutant is tried only on these, and brute force runs only if its verdict differs from the
+//! original's.
 
 pub mod switches;
 
@@ -16,18 +17,18 @@ use crate::laws::Law;
 use crate::monitors::history::Verdict;
 use switches::{ASKED, ORIGINAL, WANTED};
 
-/// Of each law a mutant is tried on at most one for so many histories that are asked for.
+/// For each property, a mutant is tried on at most one in `SAMPLE_DIVISOR` of the requested histories.
 const SHARE: u64 = 4;
-/// After so many verdicts that are right, and not those of the original, nobody waits for a wrong one.
+/// The number of correct but different verdicts after which the search for a wrong one stops.
 const DIFFERENCES: usize = 2000;
-/// A mutant that needs so long for one history hangs.
+/// The CPU time for one history after which a mutant counts as hanging.
 const PATIENCE_MICROSECONDS: libc::suseconds_t = 200_000;
-/// The memory that a mutant may ask for.
+/// The memory limit of a mutant.
 const BYTES_MAX: libc::rlim_t = 1 << 27;
 
 pub fn main() {
     let asked: Vec<String> = std::env::args().collect();
-    let number = |at: usize| asked[at].parse::<usize>().expect("it is a number");
+    let number = |at: usize| asked[at].parse::<usize>().expect("the argument is a number");
     let (laws, folder) = (crate::objects::direct_laws(), Path::new(&asked[2]));
     match asked[1].as_str() {
         "survey" => survey(&laws, folder, number(3), number(4) as u64),
@@ -35,7 +36,7 @@ pub fn main() {
     }
 }
 
-/// Writes a file for each mutant, with a number for each history that tells its seed and its law.
+/// Writes one file per mutant, with a number for each history that encodes its seed and property.
 fn survey(laws: &[Law], folder: &Path, mutants: usize, histories: u64) {
     let mut noted = vec![vec![]; mutants];
     for (number, law) in (0..).zip(laws) {
@@ -44,24 +45,24 @@ fn survey(laws: &[Law], folder: &Path, mutants: usize, histories: u64) {
             law.case(seed).verdicts();
             for (mutant, left) in wanted.iter_mut().filter(|(mutant, left)| ASKED[*mutant].load(Relaxed) && *left > 0) {
                 ASKED[*mutant].store(false, Relaxed);
-                noted[*mutant].push(u32::try_from(seed * laws.len() as u64 + number).expect("they are not so many"));
+                noted[*mutant].push(u32::try_from(seed * laws.len() as u64 + number).expect("fits into 32 bits"));
                 *left -= 1;
             }
         }
         ASKED.iter().for_each(|asked| asked.store(false, Relaxed));
     }
     for (mutant, mut cases) in noted.into_iter().enumerate() {
-        cases.sort_unstable(); // the laws take turns
+        cases.sort_unstable(); // interleaves the properties
         let bytes: Vec<u8> = cases.into_iter().flat_map(u32::to_le_bytes).collect();
-        fs::write(folder.join(mutant.to_string()), bytes).expect("the folder is there");
+        fs::write(folder.join(mutant.to_string()), bytes).expect("the folder is writable");
     }
 }
 
-/// What becomes of a mutant, in a word, and on which history. A panic ends the process, as do its limits.
+/// Returns a mutant's outcome and the history that shows it. A panic or an exceeded limit ends the process.
 fn fate(laws: &[Law], folder: &Path, mutant: usize) -> String {
     limit_memory();
-    let bytes = fs::read(folder.join(mutant.to_string())).expect("there was a survey");
-    let cases = bytes.chunks(4).map(|case| u32::from_le_bytes(case.try_into().expect("it is whole")) as usize);
+    let bytes = fs::read(folder.join(mutant.to_string())).expect("the survey has run");
+    let cases = bytes.chunks(4).map(|case| u32::from_le_bytes(case.try_into().expect("four bytes")) as usize);
     let (mut open, mut evidence) = (vec![], vec![]);
     for (law, seed) in cases.map(|case| (&laws[case % laws.len()], case / laws.len())) {
         let case = law.case(seed as u64);
@@ -83,11 +84,11 @@ fn fate(laws: &[Law], folder: &Path, mutant: usize) -> String {
     match (open.first(), evidence.first()) {
         (Some(place), _) => format!("undecided {place}"),
         (_, Some(place)) => format!("evidence {place}"),
-        _ => format!("survives {} histories in which it computes something else", bytes.len() / 4),
+        _ => format!("survives {} histories on which its expression differs", bytes.len() / 4),
     }
 }
 
-/// Does this as a mutant. A signal ends the process unless `end_after` is called again in time.
+/// Runs `work` with a mutant enabled. A signal ends the process unless `end_after` is called again in time.
 fn as_mutant<Found>(mutant: usize, work: impl Fn() -> Found) -> Found {
     WANTED.store(mutant, Relaxed);
     end_after(PATIENCE_MICROSECONDS);
@@ -98,14 +99,14 @@ fn as_mutant<Found>(mutant: usize, work: impl Fn() -> Found) -> Found {
 
 fn limit_memory() {
     let limit = libc::rlimit { rlim_cur: BYTES_MAX, rlim_max: BYTES_MAX };
-    // SAFETY: the limit is read during the call alone.
+    // SAFETY: the pointer is only read during the call.
     assert_eq!(unsafe { libc::setrlimit(libc::RLIMIT_AS, &limit) }, 0);
 }
 
-/// Lets the process end after so much more processor time; never, for 0.
+/// Ends the process after this much more CPU time. 0 cancels the timer.
 fn end_after(microseconds: libc::suseconds_t) {
     let time = |tv_usec| libc::timeval { tv_sec: 0, tv_usec };
     let timer = libc::itimerval { it_interval: time(0), it_value: time(microseconds) };
-    // SAFETY: the timer is read during the call alone, and the old one need not be asked for.
+    // SAFETY: the pointer is only read during the call, and the pointer for the old timer may be null.
     assert_eq!(unsafe { libc::setitimer(libc::ITIMER_VIRTUAL, &timer, std::ptr::null_mut()) }, 0);
 }

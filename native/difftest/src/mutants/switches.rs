@@ -1,5 +1,5 @@
-//! What stands in the algorithms wherever one can be changed. Each place asks whether its mutant is the one that is wanted,
-//! but only where that would make a difference.
+//! The runtime switches inserted at each mutation site. A site checks whether its mutant is enabled only if the
+//! mutation would change the value.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
@@ -7,7 +7,7 @@ use crate::monitors::Operations;
 
 pub const ORIGINAL: usize = usize::MAX;
 pub static WANTED: AtomicUsize = AtomicUsize::new(ORIGINAL);
-/// The mutants that have asked.
+/// Whether each mutant's switch has been checked.
 pub static ASKED: [AtomicBool; 1 << 13] = [const { AtomicBool::new(false) }; 1 << 13];
 
 #[inline]
@@ -25,7 +25,7 @@ pub fn either<Thing: PartialEq>(mutant: usize, original: Thing, changed: Thing) 
     }
 }
 
-/// `min` and `max`, of which one mutant forgets the other value, and the next one this.
+/// Switchable `min` and `max`. Mutant `mutant` returns `self`, and `mutant + 1` returns `other`.
 pub trait Bounded: Ord + Copy {
     fn switched_min(self, mutant: usize, other: Self) -> Self {
         bound(mutant, self.min(other), [self, other])

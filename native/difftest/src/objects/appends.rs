@@ -1,16 +1,16 @@
-//! A list that is appended to, and begun anew.
+//! A list with append and put.
 
 use super::lists::Codes;
 use crate::dice::Dice;
-use crate::monitors::appends::{APPEND, GET, PUT};
+use crate::monitors::chains::{APPEND, GET, PUT};
 use crate::monitors::lists::Lists;
 use crate::object::{Call, Object, Told};
 
 #[derive(Clone)]
 pub struct Appends {
-    /// How many elements there are; they come again where that is few.
+    /// The number of distinct elements. Below 10 they repeat; otherwise each is fresh.
     pub elements: u32,
-    /// Of a hundred operations so many put.
+    /// The percentage of operations that are puts.
     pub puts: u32,
     pub codes: Codes,
 }

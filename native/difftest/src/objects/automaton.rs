@@ -1,11 +1,11 @@
-//! Any object with a few states and calls: what it does is drawn. It may choose, and it may let a call wait.
+//! A random automaton with a few states and calls. It may be nondeterministic, and calls may block.
 
 use crate::dice::Dice;
 use crate::object::{Call, Object};
 
 pub const STATES: u32 = 4;
 
-/// By deed and state, all that may come of it.
+/// The possible outcomes, by operation kind and state.
 pub struct Automaton(Vec<Vec<Vec<(u32, u32)>>>);
 
 impl Automaton {
@@ -19,7 +19,7 @@ impl Automaton {
     }
 }
 
-/// Of a hundred so many leave the state as it is.
+/// Draws the outcomes of one call. `stays` is the percentage that leave the state unchanged.
 fn outcomes(dice: &mut Dice, state: u32, stays: u32) -> Vec<(u32, u32)> {
     let all = 0..dice.pick(&[0, 1, 1, 1, 1, 2]);
     all.map(|_| (if dice.chance(stays) { state } else { dice.below(STATES) }, dice.below(3))).collect()

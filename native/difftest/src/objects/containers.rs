@@ -1,4 +1,4 @@
-//! Containers, which differ in what they hand out next.
+//! Bags, priority queues, queues and stacks.
 
 use std::ops::Range;
 
@@ -16,7 +16,7 @@ pub enum Container {
 }
 
 impl Container {
-    /// The places of the elements that may be next, among those that wait.
+    /// Returns the indices of the elements that a take may return.
     fn next(&self, waiting: &[u32]) -> Range<usize> {
         match self {
             Self::Queue => 0..1,
@@ -25,7 +25,7 @@ impl Container {
         }
     }
 
-    /// Where an element stands in a priority queue; some have the same rank.
+    /// Returns an element's rank in a priority queue. Some elements share a rank.
     fn rank(&self, element: u32) -> u32 {
         if *self == Self::PriorityQueue {
             element * 3 % 5
@@ -36,7 +36,7 @@ impl Container {
 }
 
 impl Object for Container {
-    /// What waits: in the order in which it came where that matters, and else by rank.
+    /// The elements: in insertion order for a queue or stack, and otherwise by rank.
     type State = Vec<u32>;
 
     fn outcomes(&self, state: &Vec<u32>, call: Call) -> Vec<(Vec<u32>, u32)> {
@@ -64,7 +64,7 @@ impl Object for Container {
         } else {
             TAKE
         };
-        let is_odd = fresh == 4 && dice.chance(1); // null, or an element that may have come before
+        let is_odd = fresh == 4 && dice.chance(1); // null, or a possible duplicate
         let first = if deed != ADD {
             0
         } else if is_odd {
@@ -91,7 +91,7 @@ impl Object for Container {
         1
     }
 
-    /// What only shows something changes nothing, and elements know nothing of each other.
+    /// Peeks and empty results change nothing, and elements outside the core are independent of it.
     fn is_apart(&self, operations: &Operations, each: usize, core: &[u32]) -> bool {
         let element =
             |each: usize| if operations.deed[each] == ADD { operations.first[each] } else { operations.answer[each] };

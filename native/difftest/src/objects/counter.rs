@@ -1,4 +1,4 @@
-//! A counter that is only added to.
+//! An increment-only counter.
 
 use crate::dice::Dice;
 use crate::monitors::counter::{ADD, LOOK};

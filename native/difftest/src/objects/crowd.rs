@@ -1,4 +1,4 @@
-//! Histories of a register that dice do not come upon: of many who write, only the least likely one explains an answer.
+//! Register histories that random generation misses: among many writers, only the least likely explains a result.
 
 use crate::dice::Dice;
 use crate::histories::Operation;
@@ -18,14 +18,14 @@ fn done(deed: u8, first: u32, answer: u32, began: u32, ended: u32) -> Operation 
     Operation { call: Call { deed, first, second: 0 }, began, ended, answer: Some(answer) }
 }
 
-/// Somebody who expects 1 is refused: 2 was there between two writes of 1. The crowd that writes 3 meanwhile comes too late.
+/// A `CAS` that expects 1 fails, because 2 was written between two writes of 1. The writes of 3 come too late.
 fn refused(crowd: u32) -> Vec<Operation> {
     let writes = [done(WRITE, 2, 0, 1, 200), done(WRITE, 1, 0, 2, 3), done(WRITE, 1, 0, 5, 6)];
     let others = [done(CAS, 1, 0, 4, 100), done(READ, 0, 1, 101, 102)];
     (0..crowd).map(|each| done(WRITE, 3, 0, 10 + each, 150 + each)).chain(writes).chain(others).collect()
 }
 
-/// A crowd writes 1 while somebody writes 2. Then 2 is read, and then 1, from the only one of them who never heard an answer.
+/// Many clients write 1 while one writes 2. Reads then return 2 and 1, which only the pending write of 1 explains.
 fn read(crowd: u32) -> Vec<Operation> {
     let others = [
         done(WRITE, 1, 0, 1, NEVER),

@@ -1,4 +1,4 @@
-//! A set that is only added to. Its elements are the bits of a number.
+//! A grow-only set, stored as a bit mask.
 
 use super::lists::Codes;
 use crate::dice::Dice;
@@ -42,7 +42,7 @@ impl Object for GrowingSet {
     }
 }
 
-/// Those of a set; beyond the last one, what is none: an element comes twice.
+/// Returns the elements of a mask. A bit beyond `ELEMENTS` produces an invalid result with a duplicate.
 fn elements(set: u32) -> Vec<u32> {
     let twice = [0; 2].into_iter().filter(|_| set >> ELEMENTS != 0);
     (0..ELEMENTS).filter(|element| set >> element & 1 == 1).chain(twice).collect()

@@ -1,4 +1,4 @@
-//! Lists, each told by a code, since answers are numbers.
+//! Interns lists, because results are integers.
 
 use std::cell::RefCell;
 
@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::monitors::lists::Lists;
 
-/// The lists that were answered so far.
+/// The lists returned so far.
 #[derive(Clone, Default)]
 pub struct Codes(RefCell<(FxHashMap<Vec<u32>, u32>, Lists)>);
 

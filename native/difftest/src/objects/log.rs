@@ -6,7 +6,7 @@ use crate::object::{Call, Object};
 
 #[derive(Clone)]
 pub struct Log {
-    /// How many entries there are; they come again where that is few.
+    /// The number of distinct entries. Below 10 they repeat; otherwise each is fresh.
     pub entries: u32,
 }
 

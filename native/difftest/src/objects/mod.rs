@@ -1,4 +1,4 @@
-//! The objects, each with its algorithm.
+//! The reference objects, each paired with its monitor.
 
 mod appends;
 mod automaton;

@@ -1,4 +1,4 @@
-//! Permits that are taken and given back.
+//! A semaphore.
 
 use crate::dice::Dice;
 use crate::monitors::permits::{GIVE, LOOK, TAKE};
@@ -7,7 +7,7 @@ use crate::object::{Call, Object};
 #[derive(Clone)]
 pub struct Permits {
     pub permits: u32,
-    /// Whether somebody who gets none is answered, and does not wait.
+    /// Whether a call that cannot succeed is rejected instead of blocking.
     pub refuses: bool,
 }
 
@@ -40,7 +40,7 @@ impl Object for Permits {
         !self.refuses && answer == 0
     }
 
-    /// With several permits it is a guess who had them when somebody got none.
+    /// With several permits, the monitor has to guess which clients held them when a take was rejected.
     fn open_max(&self) -> u64 {
         if self.refuses && self.permits > 1 {
             15

@@ -1,4 +1,4 @@
-//! A cell.
+//! A register.
 
 use crate::dice::Dice;
 use crate::monitors::cell::{CAS, READ, SWAP, WRITE};
@@ -6,9 +6,9 @@ use crate::object::{Call, Object, Told};
 
 #[derive(Clone)]
 pub struct Register {
-    /// How many values there are; they come again where that is few.
+    /// The number of distinct values. Below 10 they repeat; otherwise each is fresh.
     pub values: u32,
-    /// What may be done besides reads and writes.
+    /// The operation kinds besides reads and writes.
     pub deeds: &'static [u8],
 }
 
@@ -50,6 +50,6 @@ impl Object for Register {
     }
 }
 
-/// Deeds by the names of the laws.
+/// Values for `Register::kinds`.
 pub const CELL: &[u8] = &[];
 pub const CHAINS: &[u8] = &[CAS, CAS, SWAP];

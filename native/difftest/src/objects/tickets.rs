@@ -1,4 +1,4 @@
-//! A dispenser of tickets: each answer is one more than the one before.
+//! A fetch-and-increment counter.
 
 use crate::dice::Dice;
 use crate::monitors::tickets;

@@ -1,4 +1,4 @@
-//! A few ids, each of which is given out once. They are the bits of a number.
+//! A generator of a few unique ids. The issued ids are stored as a bit mask.
 
 use crate::dice::Dice;
 use crate::monitors::unique_ids::TAKE;
@@ -12,7 +12,7 @@ const IDS: u32 = 7;
 impl Object for UniqueIds {
     type State = u32;
 
-    /// A call may come to nothing, and is never answered then.
+    /// A call may also have no effect, in which case it never returns.
     fn outcomes(&self, &given: &u32, _: Call) -> Vec<(u32, u32)> {
         (0..IDS).filter(|id| given >> id & 1 == 0).map(|id| (given | 1 << id, id)).chain([(given, IDS)]).collect()
     }

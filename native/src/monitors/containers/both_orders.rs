@@ -2,14 +2,16 @@
 
 use super::moments::Window;
 
-/// Such an order; or two things of which each has to come before the other, the first one in the first order. O(things + moments).
+/// Returns an order consistent with both lists of windows. O(items + moments).
+///
+/// Fails with [a, b] if a precedes b in the first interval order and b precedes a in the second.
 pub fn in_both(orders: [&[Window]; 2]) -> Result<Vec<u32>, [u32; 2]> {
     let count = orders[0].len();
     let by_first = orders.map(|windows| sorted(windows, |window| window.first));
     let by_last = orders.map(|windows| sorted(windows, |window| window.last));
     let (mut free_in, mut is_done) = (vec![0u8; count], vec![false; count]);
     let (mut begun, mut ended) = ([0; 2], [0; 2]);
-    let mut order: Vec<u32> = Vec::with_capacity(count); // a queue, too: what is free, and then done
+    let mut order: Vec<u32> = Vec::with_capacity(count); // also the queue of items that are ready
     for done in 0..count {
         for side in 0..2 {
             while is_done[by_last[side][ended[side]] as usize] {

@@ -13,34 +13,34 @@ pub const LOOK: u8 = 2;
 
 #[derive(Clone, Copy)]
 pub struct Element {
-    /// The operation that added it, and the one that took it; NEVER where nobody is known to have.
+    /// The operations that added and removed it. `taker` is NEVER if none is known.
     pub adder: u32,
     pub taker: u32,
-    /// What was given with it: in a priority queue lower ones go first.
+    /// Its priority. A priority queue returns lower ranks first.
     pub rank: u32,
     pub added: Window,
     pub taken: Window,
-    /// The moment by which somebody has seen it, be it to take it.
+    /// The moment by which a take or peek has certainly observed it.
     pub seen: u32,
 }
 
 pub struct Contents {
     pub moments: Moments,
-    /// In the order in which their additions began.
+    /// In the invocation order of their adds.
     pub elements: Vec<Element>,
-    /// The number of each by its code.
+    /// The index in `elements` for each value code.
     element_of: Vec<u32>,
-    /// Operations that looked at an element: those of each from its place in `starts`, in the order of their beginnings.
+    /// The peeks grouped by element, in invocation order. `starts` holds the offsets of the groups.
     looks: Vec<u32>,
     starts: Vec<u32>,
-    /// Operations that found nothing.
+    /// The takes and peeks that found the container empty.
     pub vain: Vec<u32>,
-    /// Operations that may have taken something: nobody heard the answer.
+    /// The pending takes, each of which may have removed an element.
     pub unheard: Vec<u32>,
 }
 
 impl Contents {
-    /// What the answers tell of each element; or the decision, where they do not tell it, or contradict each other at once.
+    /// Groups the operations by element. Fails with a decision if an element is duplicated or has conflicting results.
     pub fn of(operations: &Operations) -> Result<Self, Decision> {
         let moments = Moments::of(operations);
         let (mut elements, element_of) = added(operations, &moments)?;
@@ -74,7 +74,7 @@ impl Contents {
         &self.looks[self.starts[element] as usize..self.starts[element + 1] as usize]
     }
 
-    /// Says who took an element, and when; then it came before anybody saw it, and went when nobody would see it any more.
+    /// Records an element's removal, and narrows its windows: it is added before and removed after every peek.
     pub fn take(&mut self, element: usize, taker: u32, taken: Window) {
         let window = |&look: &u32| self.moments.windows[look as usize];
         let (looks, this) = (self.looks(element), self.elements[element]);
@@ -89,7 +89,7 @@ impl Contents {
         };
     }
 
-    /// Somebody saw an element before it came, or after it had gone.
+    /// Returns a core if an element was observed before its insertion or after its removal.
     fn contradiction(&self, element: usize) -> Option<Decision> {
         let Element { adder, taker, added, taken, seen, .. } = self.elements[element];
         if taken.first > taken.last {
@@ -99,12 +99,11 @@ impl Contents {
         (seen < added.first).then(|| Decision::core(vec![adder, self.moments.ends[seen as usize]]))
     }
 
-    /// All operations on an element.
     pub fn story(&self, element: u32) -> impl Iterator<Item = u32> + '_ {
         [self.elements[element as usize].adder].into_iter().chain(self.shows(element).map(|(show, _)| show))
     }
 
-    /// The operations that show an element, the one that takes it last, each with the moments at which it is there for them.
+    /// Returns an element's peeks and then its take, each with the window in which it can observe the element.
     pub fn shows(&self, element: u32) -> impl Iterator<Item = (u32, Window)> + Clone + '_ {
         let Element { taker, added, taken, .. } = self.elements[element as usize];
         let window = move |&look: &u32| {
@@ -115,7 +114,7 @@ impl Contents {
         self.looks(element as usize).iter().map(window).chain(take)
     }
 
-    /// The element that an operation adds, takes or shows.
+    /// Returns the index of the element that an operation adds or returns, if any.
     pub fn element(&self, operations: &Operations, operation: u32) -> Option<u32> {
         let each = operation as usize;
         let code = if operations.deed[each] == ADD { operations.first[each] } else { operations.answer[each] };
@@ -133,7 +132,7 @@ impl Element {
     }
 }
 
-/// The elements as they came, and the number of each by its code.
+/// Returns the added elements, and the index of each by value code.
 fn added(operations: &Operations, moments: &Moments) -> Result<(Vec<Element>, Vec<u32>), Decision> {
     let adders = || (0..operations.len()).filter(|&each| operations.deed[each] == ADD);
     let codes = adders().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);

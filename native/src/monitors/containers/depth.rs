@@ -2,17 +2,17 @@
 
 use super::{Contents, Window};
 
-/// More than there can be: the depth of a moment that was taken.
+/// The depth given to a moment that was already taken, larger than any real depth.
 const TAKEN: i32 = i32::MAX / 2;
 
-/// A segment tree over moments: node n is above 2n and 2n + 1, and the last half of the nodes are the moments.
+/// A segment tree over moments. Node n has the children 2n and 2n + 1, and the second half are the leaves.
 pub struct Depth(Vec<Node>);
 
 #[derive(Clone, Copy, Default)]
 struct Node {
-    /// The least depth in it, as far as the nodes above it add nothing.
+    /// The minimum depth below this node, ignoring its ancestors.
     least: i32,
-    /// What it adds to all in it: to the depth, and to the sum of the elements that make it up.
+    /// What this node adds to its whole range: to the depth, and to the sum of element indices.
     more: i32,
     sum: u32,
 }
@@ -23,7 +23,7 @@ impl Depth {
         Self(vec![Node::default(); nodes])
     }
 
-    /// Counts an element once more, or once less, at all moments after one and before another.
+    /// Adds an element (`times` is 1) or removes it (-1) at all moments strictly between `after` and `before`.
     pub fn count(&mut self, element: u32, times: i32, after: u32, before: u32) {
         let moments = self.0.len() / 2;
         let (mut left, mut right) = (moments + after as usize + 1, moments + before as usize);
@@ -49,12 +49,12 @@ impl Depth {
         self.settle(ends[0]);
     }
 
-    /// Takes all moments at which no element is inside, and appends them in ascending stretches.
+    /// Takes all moments of depth 0, and appends them to `clear` as ascending windows.
     pub fn take_clear(&mut self, clear: &mut Vec<Window>) {
         self.clear_below(1, clear);
     }
 
-    /// No node takes more away than it added, so that those above one of depth 0 add nothing.
+    /// A node's contribution is never negative, so the ancestors of a moment of depth 0 contribute nothing.
     fn clear_below(&mut self, node: usize, clear: &mut Vec<Window>) {
         if self.0[node].least != 0 {
             return;
@@ -71,7 +71,7 @@ impl Depth {
         }
     }
 
-    /// Takes the first moment at which one element is inside, and tells which. None may be clear.
+    /// Takes the first moment of depth 1, and returns it with its element. No moment of depth 0 may be left.
     pub fn take_alone(&mut self) -> Option<(u32, u32)> {
         if self.0[1].least != 1 {
             return None;

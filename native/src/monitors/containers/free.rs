@@ -1,10 +1,10 @@
 //! Moments at which nothing is in the way.
 
-/// From each moment on the next such one, as far as it is known (a union-find structure).
+/// A union-find structure that maps each moment to the next free moment.
 pub struct Free(Vec<u32>);
 
 impl Free {
-    /// All below `count`.
+    /// Starts with all moments below `count` free.
     pub fn new(count: u32) -> Self {
         Self((0..=count).collect())
     }
@@ -18,12 +18,12 @@ impl Free {
         moment
     }
 
-    /// From after one moment to before another, something is in the way.
+    /// Blocks the moments strictly between `after` and `before`.
     pub fn close(&mut self, after: u32, before: u32) {
         self.take(after + 1, before, |_| ());
     }
 
-    /// Closes the moments from one on that are before another, and tells which of them had been free.
+    /// Blocks the moments in `from..before`, and calls `taken` for each that was free.
     pub fn take(&mut self, from: u32, before: u32, mut taken: impl FnMut(u32)) {
         let mut moment = self.next(from);
         while moment < before {

@@ -1,8 +1,8 @@
 //! The smallest part that is still refused.
 
-/// What cannot be left out if the rest is to be refused. Whatever has a part that is refused has to be so, too.
+/// Returns a minimal subset of `all` that is still refuted. Every superset of a refuted set must be refuted.
 ///
-/// Looks at halves first, since what contradicts itself is mostly close together.
+/// Tries contiguous halves first, because conflicting items are usually close together.
 pub fn least<Thing: Clone>(mut all: Vec<Thing>, is_refused: impl Fn(&[Thing]) -> bool) -> Vec<Thing> {
     let half = |all: &[Thing], quarter: usize| all[all.len() * quarter / 4..][..all.len().div_ceil(2)].to_vec();
     while let Some(part) =

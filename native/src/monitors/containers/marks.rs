@@ -1,10 +1,10 @@
-//! A set of moments that knows which one is next to any other.
+//! A set of moments with predecessor and successor queries.
 
-/// Bits for moments; above each 64 words of bits one word that says which of them have any, and so on.
+/// A hierarchical bitmap. Each bit of a higher level records whether one word of the level below is nonzero.
 pub struct Marks(Vec<Vec<u64>>);
 
 impl Marks {
-    /// For moments below `count`.
+    /// Creates an empty set for moments below `count`.
     pub fn new(mut count: usize) -> Self {
         let mut levels = vec![];
         while levels.is_empty() || count > 1 {
@@ -22,7 +22,7 @@ impl Marks {
         }
     }
 
-    /// The last one before this moment.
+    /// Returns the last mark before `moment`.
     pub fn before(&self, moment: u32) -> Option<u32> {
         let mut at = moment as usize;
         for (height, level) in self.0.iter().enumerate() {
@@ -38,7 +38,7 @@ impl Marks {
         None
     }
 
-    /// The first one from this moment on.
+    /// Returns the first mark at or after `moment`.
     pub fn from(&self, moment: u32) -> Option<u32> {
         let mut at = moment as usize;
         for (height, level) in self.0.iter().enumerate() {

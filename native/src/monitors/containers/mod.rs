@@ -30,7 +30,7 @@ use waiting::Waiting;
 
 use super::{Decision, Operations, NEVER};
 
-/// Operations that contradict each other, together with all that tells of the same elements.
+/// Operations that conflict when combined with all other operations on the same elements.
 pub struct Clash(pub Vec<u32>);
 
 impl Clash {
@@ -38,7 +38,7 @@ impl Clash {
         Self(elements.into_iter().map(|each| contents.elements[each as usize].adder).collect())
     }
 
-    /// An operation for which some of these elements were in the way at each moment, one after the other.
+    /// Returns the conflict of `operation` with elements, selected by `among`, whose lifetimes cover its window.
     pub fn covered(contents: &Contents, operation: u32, window: Window, among: impl Fn(&Element) -> bool) -> Self {
         let mut by_end: Vec<&Element> = contents.elements.iter().filter(|each| among(each)).collect();
         by_end.sort_by_key(|each| each.added.last);
@@ -46,7 +46,7 @@ impl Clash {
         while moment <= window.last {
             let coming = by_end[came..].iter().take_while(|each| each.added.last < moment).count();
             let longest = by_end[came..came + coming].iter().chain(cover.last()).max_by_key(|each| each.taken.first);
-            let longest = *longest.expect("something is in the way");
+            let longest = *longest.expect("the window is covered");
             (moment, came) = (longest.taken.first, came + coming);
             cover.push(longest);
         }
@@ -54,17 +54,17 @@ impl Clash {
     }
 }
 
-/// A kind of container.
+/// The parts of the algorithm that depend on the kind of container.
 pub struct Kind {
-    /// An order that explains every answer, or what contradicts itself.
+    /// Returns a linearization or a conflict.
     pub order: fn(&Contents) -> Result<Vec<u32>, Clash>,
-    /// For each element the moment by which it must have gone, as far as others show it.
+    /// Returns for each element the moment by which other results require it to be removed.
     pub due: fn(&Contents) -> Vec<u32>,
-    /// The operations that show that, given such moments with their elements.
+    /// Returns the operations that impose the given (deadline, element) pairs.
     pub because: fn(&Contents, &[(u32, u32)]) -> Vec<u32>,
 }
 
-/// An element has to go where one other operation shows something else: the one that ends right then.
+/// Returns the operation that completes at each deadline, for containers in which one operation imposes it.
 pub fn of_one(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
     dues.iter().map(|&(due, _)| contents.moments.ends[due as usize]).collect()
 }
@@ -81,7 +81,7 @@ pub fn decide(kind: &Kind, operations: &Operations) -> Decision {
     }
 }
 
-/// An order, or none where nobody can say what was taken by those whose answer got lost.
+/// Returns a linearization, or None if it is unclear which elements the pending takes removed.
 fn order(kind: &Kind, contents: &mut Contents) -> Result<Option<Vec<u32>>, Clash> {
     if contents.unheard.is_empty() {
         return (kind.order)(contents).map(Some);
@@ -94,7 +94,7 @@ fn order(kind: &Kind, contents: &mut Contents) -> Result<Option<Vec<u32>>, Clash
     (kind.order)(contents).map(|_| None)
 }
 
-/// Lets those whose answer nobody heard take what had to go, the earliest of them what had to go first.
+/// Assigns pending takes to the elements that must be removed, the earliest take to the earliest deadline.
 fn taken_in_time(kind: &Kind, contents: &mut Contents) -> Result<(), Clash> {
     let (due, last) = ((kind.due)(contents), contents.moments.last());
     let stayed = (0..).zip(&contents.elements).filter(|(_, element)| element.taker == NEVER);
@@ -115,7 +115,7 @@ fn taken_in_time(kind: &Kind, contents: &mut Contents) -> Result<(), Clash> {
     Ok(())
 }
 
-/// Lets everything go that stayed, as if each of those whose answer nobody heard could take as much as it likes.
+/// Allows every remaining element to be removed at any time after the first pending take began.
 fn taken_at_will(contents: &mut Contents) {
     let first = contents.moments.windows[contents.unheard[0] as usize].first;
     let (last, never) = (contents.moments.last(), contents.moments.never());
@@ -126,7 +126,7 @@ fn taken_at_will(contents: &mut Contents) {
     }
 }
 
-/// As little of what contradicts itself as does so.
+/// Shrinks a conflict to a minimal core, first by whole elements and then by peeks.
 fn refusal(kind: &Kind, operations: &Operations, contents: &Contents, clash: Clash) -> Decision {
     let is_refused = |core: &[u32]| {
         let mut part = [core, &contents.unheard].concat();

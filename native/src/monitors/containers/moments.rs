@@ -4,7 +4,7 @@
 
 use crate::monitors::{Operations, NEVER};
 
-/// The moments at which something may have happened, both included.
+/// An inclusive range of moments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
     pub first: u32,
@@ -12,9 +12,9 @@ pub struct Window {
 }
 
 pub struct Moments {
-    /// When each operation may have taken effect.
+    /// The moments at which each operation can take effect.
     pub windows: Vec<Window>,
-    /// The operation that ends right after each moment.
+    /// The operation that completes right after each moment.
     pub ends: Vec<u32>,
 }
 
@@ -37,12 +37,12 @@ impl Moments {
         Self { windows, ends }
     }
 
-    /// The moment after all ends.
+    /// Returns the moment after all completions.
     pub fn last(&self) -> u32 {
         self.ends.len() as u32
     }
 
-    /// Later than any moment: when that happens which never does.
+    /// Returns a sentinel later than every moment, for something that does not happen.
     pub fn never(&self) -> u32 {
         self.last() + 1
     }

@@ -4,17 +4,17 @@ use super::marks::Marks;
 use super::{Contents, Element};
 use crate::parted::parted;
 
-/// Operations with their moments, and their places at these.
+/// A partial linearization, as a moment and a position within that moment for each operation.
 pub struct Nested {
     placed: Vec<(u32, i32, u32)>,
-    /// The places at each moment that are taken: before and behind what was there first.
+    /// The lowest and highest position used at each moment.
     ends: Vec<(i32, i32)>,
-    /// The moments that elements must not cross any more.
+    /// The moments that later elements must not cross.
     marks: Marks,
 }
 
 impl Nested {
-    /// Begins with the operations that found nothing, at moments of which no element is certainly inside.
+    /// Starts with the operations that found the container empty, at moments when no element is certainly present.
     pub fn new(contents: &Contents, vain: Vec<(u32, u32)>) -> Self {
         let moments = contents.moments.never() as usize + 1;
         let mut this = Self { placed: vec![], ends: vec![(0, 0); moments], marks: Marks::new(moments) };
@@ -25,7 +25,7 @@ impl Nested {
         this
     }
 
-    /// Places the operations on an element, which are given as they follow each other, between the marks where it came and went.
+    /// Places an element's (moment, operation) pairs, given in order, between the two marks around its lifetime.
     pub fn place(&mut self, element: &Element, operations: &mut [(u32, u32)]) {
         let left = self.marks.before(element.taken.first).unwrap_or(0);
         let right = self.marks.from(element.taken.first);
@@ -40,7 +40,7 @@ impl Nested {
         }
     }
 
-    /// From now on no element comes before this moment and goes after it.
+    /// Forbids elements placed from now on to be added before `moment` and removed after it.
     pub fn mark(&mut self, moment: u32) {
         self.marks.insert(moment);
     }

@@ -7,28 +7,28 @@ use rustc_hash::FxHashMap;
 use super::{Contents, Depth, Element, Waiting, Window};
 use crate::monitors::NEVER;
 
-/// All that is asked of an element when its last operation has its moment; it lies together, to be fetched from memory once.
+/// The fields needed when an element's last operation gets its moment, stored together to cost one cache miss.
 #[derive(Clone, Copy)]
 struct Lying {
-    /// How many operations on it wait for their moment.
+    /// The number of its operations that have no moment yet.
     left: u32,
-    /// It is certainly inside between these.
+    /// It is certainly present strictly between these moments.
     after: u32,
     before: u32,
 }
 
 pub struct Pile {
     depth: Depth,
-    /// The operations with their elements, in the order of their beginnings; then the looks at each element once more.
+    /// (operation, element) pairs sorted by window start, followed by a second copy of each element's peeks.
     operations: Vec<(u32, u32)>,
     waiting: Waiting,
-    /// Where all of them are, and the looks at each element.
+    /// The ranges in `operations` of the sorted pairs and of each element's peeks.
     all: Range<usize>,
     looks: Vec<Range<u32>>,
     lying: Vec<Lying>,
-    /// When each operation takes effect; NEVER as long as it waits.
+    /// The moment at which each operation takes effect, or NEVER if it has none yet.
     pub moments: Vec<u32>,
-    /// Moments at which each element is the only one.
+    /// The moments at which each element is the only one present.
     alone: FxHashMap<u32, Vec<Window>>,
 }
 
@@ -66,9 +66,9 @@ impl Pile {
         this
     }
 
-    /// These elements in order; or those that contradict each other, since none of them can be below the others.
+    /// Returns the elements bottom-up. Fails with the remaining elements if none of them can be at the bottom.
     ///
-    /// What lies on an element comes right after it, so that the work stays in one part of the history, and in the processor's cache.
+    /// Each element is followed directly by those on top of it, which keeps the work local and in the CPU cache.
     pub fn order(&mut self, elements: &[u32]) -> Result<Vec<u32>, Vec<u32>> {
         let (mut order, mut clear, mut free) = (Vec::with_capacity(elements.len()), vec![], vec![]);
         while order.len() < elements.len() {
@@ -93,7 +93,7 @@ impl Pile {
         Ok(order)
     }
 
-    /// Lets all of these operations happen that can do so in this stretch; notes elements for which none waits any more.
+    /// Assigns a moment in `stretch` to each operation in `among` that allows it. Adds finished elements to `free`.
     fn serve(&mut self, mut among: Range<usize>, stretch: Window, free: &mut Vec<u32>) {
         while let Some((found, moment)) = self.waiting.take(among.clone(), stretch) {
             among.start = found + 1;

@@ -1,22 +1,22 @@
-//! Elements of which any of the lowest rank may be next.
+//! The sequential model of a priority queue or bag: a take may return any element of the lowest rank.
 
 use std::collections::BTreeMap;
 
 use super::contents::{ADD, TAKE};
 use crate::monitors::{Object, Operations, NULL, UNTOLD};
 
-/// Whoever never heard what was taken took something that nobody sees afterwards; which one of those makes no difference.
+/// A pending take removes an element that is never observed again. It does not matter which one.
 #[derive(Default)]
 pub struct Pool {
-    /// For each element by its code: how many answers will still show it, and its rank; UNTOLD where it is not there.
+    /// By value code: the number of results that will still return it, and its rank (UNKNOWN if it is absent).
     shown: Vec<u32>,
     rank: Vec<u32>,
-    /// For each rank how many elements are there, and how many of them nobody will see any more.
+    /// By rank: the number of elements present, and how many of them are never observed again.
     waiting: BTreeMap<u32, (u32, u32)>,
 }
 
 impl Object for Pool {
-    /// What comes out is a choice, so that `does` has to look at what was answered.
+    /// The result is nondeterministic, so `replay` uses the recorded result instead.
     fn answer(&mut self, _: u8, _: u32, _: u32) -> Option<u32> {
         None
     }

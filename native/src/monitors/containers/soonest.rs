@@ -2,11 +2,12 @@
 
 use super::Contents;
 
-/// The earliest end of windows that begin after a moment (a Fenwick tree over their beginnings, the last one first).
+/// A Fenwick tree that finds the earliest end among the windows that start after a given moment. It is indexed by
+/// window start, in reverse.
 pub struct Soonest(Vec<u32>);
 
 impl Soonest {
-    /// Of operations that found nothing.
+    /// Starts with the windows of the operations that found the container empty.
     pub fn of(contents: &Contents) -> Self {
         let mut this = Self(vec![contents.moments.never(); contents.moments.never() as usize + 2]);
         for &each in &contents.vain {
@@ -16,7 +17,7 @@ impl Soonest {
         this
     }
 
-    /// O(log(moments)).
+    /// Adds a window. O(log(moments)).
     pub fn note(&mut self, first: u32, last: u32) {
         let mut at = self.0.len() - 1 - first as usize;
         while at < self.0.len() {
@@ -25,7 +26,7 @@ impl Soonest {
         }
     }
 
-    /// O(log(moments)).
+    /// Returns the earliest end of a window that starts after `moment`, or `never`. O(log(moments)).
     pub fn after(&self, moment: u32) -> u32 {
         let (mut at, mut soonest) = (self.0.len() - 2 - moment as usize, self.0[0]);
         while at > 0 {

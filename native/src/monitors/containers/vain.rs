@@ -4,7 +4,7 @@
 
 use super::{Clash, Contents, Free};
 
-/// When each of them did, if nothing else is in the way.
+/// Returns the earliest possible (moment, operation) for each operation that found the container empty.
 pub fn vain_moments(contents: &Contents, free: &mut Free) -> Result<Vec<(u32, u32)>, Clash> {
     if contents.vain.is_empty() {
         return Ok(vec![]);
@@ -19,10 +19,10 @@ pub fn vain_moments(contents: &Contents, free: &mut Free) -> Result<Vec<(u32, u3
 }
 
 pub struct Vain {
-    /// The moments that were chosen, ascending, and how many of them are before each one.
+    /// The chosen empty moments in ascending order, and for each moment the number of them before it.
     moments: Vec<u32>,
     before: Vec<u32>,
-    /// The operations that found nothing, each with its step.
+    /// The (step, operation) of each operation that found the container empty.
     steps: Vec<(usize, u32)>,
 }
 
@@ -46,18 +46,18 @@ impl Vain {
         self.moments.len() + 1
     }
 
-    /// The part in which an element came and went that may have gone at this moment.
+    /// Returns the part of an element whose earliest removal is at moment `gone`.
     pub fn part(&self, gone: u32) -> u32 {
         self.before[gone as usize]
     }
 
-    /// The place in a row of what happened in this part, at this moment or as soon as the part began. Parts have no step in common.
+    /// Returns the step of `moment` within `part`, or the part's first step if that is later. Parts share no step.
     pub fn step(&self, part: u32, moment: u32) -> usize {
         let began = if part == 0 { 0 } else { self.moments[part as usize - 1] };
         (moment.max(began) + part) as usize
     }
 
-    /// All operations by their steps; at each of them those that add come first, and those that find nothing last.
+    /// Returns all operations ordered by step. Within a step, adds come first and empty results last.
     pub fn row(&self, adds: &[(usize, u32)], shows: &[(usize, u32)]) -> Vec<u32> {
         let steps = self.before.len() + self.moments.len();
         crate::parted::parted(adds.iter().chain(shows).chain(&self.steps).copied(), steps).0

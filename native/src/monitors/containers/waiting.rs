@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use super::Window;
 
-/// A segment tree over windows: node n is above 2n and 2n + 1, and the last half of the nodes are the windows.
+/// A segment tree over windows. Node n has the children 2n and 2n + 1, and the second half are the leaves.
 pub struct Waiting {
     first: Vec<u32>,
-    /// The latest end in each node; 0 where none waits any more.
+    /// One more than the latest end below each node, or 0 if no window is left.
     last: Vec<u32>,
 }
 
@@ -22,8 +22,8 @@ impl Waiting {
         Self { first: windows.map(|window| window.first).collect(), last }
     }
 
-    /// Takes the first of these windows that meets a stretch of moments, and tells the first that they share. They have to be in
-    /// the order of their beginnings.
+    /// Removes the first window in `among` that intersects `stretch`, and returns it with their first common moment.
+    /// The range must be sorted by start.
     pub fn take(&mut self, among: Range<usize>, stretch: Window) -> Option<(usize, u32)> {
         if among.is_empty() {
             return None;
@@ -31,7 +31,7 @@ impl Waiting {
         let (size, moment) = (self.last.len() / 2, stretch.first);
         let mut node = size + among.start;
         while self.last[node] <= moment {
-            node >>= node.trailing_ones(); // up to where there is something on the right
+            node >>= node.trailing_ones(); // climb until there is a right sibling
             if node == 0 {
                 return None;
             }
