@@ -38,7 +38,7 @@ GENERATED: Final = (
 OBJECTS: Final = (*GENERATED, *SUBJECTS)
 
 
-def made(name: str, operations: int, clients: int, pending: int) -> tuple[Model[Any], History]:
+def make_history(name: str, operations: int, clients: int, pending: int) -> tuple[Model[Any], History]:
     """Return a model and a linearizable history of it."""
     if name in SUBJECTS:
         subject = SUBJECTS[name](operations)
@@ -53,15 +53,15 @@ def made(name: str, operations: int, clients: int, pending: int) -> tuple[Model[
 
 def measured(name: str, lengths: Sequence[int], clients: int, pending: int) -> tuple[list[float], float]:
     """Return the CPU seconds needed to check a history of each length, and the increase in peak memory in MB."""
-    cases = [made(name, operations, clients, pending) for operations in lengths]
+    cases = [make_history(name, operations, clients, pending) for operations in lengths]
     gc.collect()
     Path("/proc/self/clear_refs").write_text("5")  # reset the peak
-    before = peak()
-    rounds = [[seconds(name, *case) for case in cases] for _ in range(REPEATS)]
-    return [*map(median, zip(*rounds, strict=True))], peak() - before
+    before = peak_memory_mb()
+    rounds = [[time_check(name, *case) for case in cases] for _ in range(REPEATS)]
+    return [*map(median, zip(*rounds, strict=True))], peak_memory_mb() - before
 
 
-def seconds(name: str, model: Model[Any], history: History) -> float:
+def time_check(name: str, model: Model[Any], history: History) -> float:
     """Return the CPU time of one check."""
     fresh = History(history.columns, header=history.header)
     began = time.process_time()
@@ -72,13 +72,13 @@ def seconds(name: str, model: Model[Any], history: History) -> float:
     return taken
 
 
-def peak() -> float:
+def peak_memory_mb() -> float:
     """Return the peak resident memory of this process in MB."""
     lines = Path("/proc/self/status").read_text().splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) / 1024
 
 
-def cells(name: str, clients: int, options: argparse.Namespace) -> Iterator[str]:
+def format_row(name: str, clients: int, options: argparse.Namespace) -> Iterator[str]:
     """Yield the table cells for one object and number of clients."""
     yield from (name, str(clients))
     with ProcessPoolExecutor(1) as alone:
@@ -104,7 +104,7 @@ def main() -> None:
     print(*(head.rjust(width) for head, width in zip(heads, widths, strict=True)))
     for name in options.objects or OBJECTS:
         for clients in options.clients:
-            row = cells(name, clients, options)
+            row = format_row(name, clients, options)
             print(*(cell.rjust(width) for cell, width in zip(row, widths, strict=True)), flush=True)
 
 

@@ -35,19 +35,19 @@ from typing import Final, NamedTuple
 from mutations import KINDS, Mutant, Source
 
 NATIVE: Final = Path(__file__).parents[1] / "native"
-DIRECT: Final = NATIVE / "src/monitors"
+MONITORS: Final = NATIVE / "src/monitors"
 EQUIVALENT: Final = Path(__file__).with_name("equivalent_mutants.toml")
-FATES: Final = ("wrong", "crashes", "hangs", "undecided", "evidence", "equivalent", "survives")
+OUTCOMES: Final = ("wrong", "crashes", "hangs", "undecided", "evidence", "equivalent", "survives")
 
 
-class Fate(NamedTuple):
+class Outcome(NamedTuple):
     """The outcome of testing a mutant: one of `OUTCOMES`, with details."""
 
-    word: str
-    how: str = ""
+    name: str
+    details: str = ""
 
 
-class Laws:
+class Tester:
     """The `native/difftest` program, built in `folder` with all mutants of `files` compiled in."""
 
     def __init__(self, folder: Path, files: Sequence[str]) -> None:
@@ -55,7 +55,7 @@ class Laws:
         shutil.copytree(NATIVE, folder, ignore=shutil.ignore_patterns("target", "*.so"), dirs_exist_ok=True)
         for file in files:
             (folder / "src/monitors" / file).write_text(
-                Source(file, (DIRECT / file).read_text(), self.mutants).switched
+                Source(file, (MONITORS / file).read_text(), self.mutants).switched
             )
         command = ["cargo", "build", "--quiet", "--release", "--features=mutants", f"--target-dir={folder}/target"]
         environment = {**os.environ, "RUSTFLAGS": "-Awarnings -Cpanic=abort", "CARGO_PROFILE_RELEASE_OPT_LEVEL": "2"}
@@ -66,50 +66,50 @@ class Laws:
         """Record for each mutant the histories on which its expression has a different value."""
         subprocess.run([self.program, "survey", self.folder, str(len(self.mutants)), str(histories)], check=True)
 
-    def fate(self, number: int) -> Fate:
+    def outcome(self, number: int) -> Outcome:
         """Run a mutant on the histories that the survey recorded for it."""
         command = [self.program, "try", self.folder, str(number)]
         done = subprocess.run(command, env={"RUST_BACKTRACE": "0"}, capture_output=True, text=True, check=False)
         if done.returncode == -signal.SIGVTALRM:
-            return Fate("hangs")
+            return Outcome("hangs")
         if done.returncode == -signal.SIGABRT and "panicked at src/mutants" not in done.stderr:
-            return Fate("crashes", " ".join(done.stderr.split("note:")[0].split()))
-        word, _, how = done.stdout.strip().partition(" ")
-        if word not in FATES:
+            return Outcome("crashes", " ".join(done.stderr.split("note:")[0].split()))
+        name, _, details = done.stdout.strip().partition(" ")
+        if name not in OUTCOMES:
             raise SystemExit(
                 f"The differential tester itself failed (status {done.returncode}): {done.stdout}{done.stderr}"
             )
-        return Fate(word, how)
+        return Outcome(name, details)
 
 
-def equivalent() -> set[tuple[str, str]]:
+def read_equivalent() -> set[tuple[str, str]]:
     """Return the file and name of each mutant that is listed as equivalent."""
     files = tomllib.loads(EQUIVALENT.read_text())
     return {(file, name) for file, reasons in files.items() for name, reason in reasons.items() if reason}
 
 
-def complaints(fates: Mapping[Mutant, Fate], listed: Collection[tuple[str, str]]) -> Iterator[str]:
+def find_problems(outcomes: Mapping[Mutant, Outcome], listed: Collection[tuple[str, str]]) -> Iterator[str]:
     """Yield a message for each surviving mutant and each wrong entry in the list of equivalent mutants."""
-    for mutant, fate in fates.items():
-        if fate.word == "survives":
-            yield told(mutant, fate)
-        elif fate.word != "equivalent" and (mutant.file, mutant.name) in listed:
-            yield f"{told(mutant, fate)}, but is listed as equivalent"
-    for file, name in sorted(set(listed) - {(mutant.file, mutant.name) for mutant in fates}):
+    for mutant, outcome in outcomes.items():
+        if outcome.name == "survives":
+            yield format_outcome(mutant, outcome)
+        elif outcome.name != "equivalent" and (mutant.file, mutant.name) in listed:
+            yield f"{format_outcome(mutant, outcome)}, but is listed as equivalent"
+    for file, name in sorted(set(listed) - {(mutant.file, mutant.name) for mutant in outcomes}):
         yield f"{file} {name}: is listed as equivalent, but does not exist"
 
 
-def told(mutant: Mutant, fate: Fate) -> str:
-    return f"{mutant.file}:{mutant.line} {mutant.name}: {fate.word} {fate.how}".strip()
+def format_outcome(mutant: Mutant, outcome: Outcome) -> str:
+    return f"{mutant.file}:{mutant.line} {mutant.name}: {outcome.name} {outcome.details}".strip()
 
 
-def table(fates: Mapping[Mutant, Fate]) -> Iterator[str]:
+def format_table(outcomes: Mapping[Mutant, Outcome]) -> Iterator[str]:
     """Yield the lines of a table that counts the outcomes by file and kind of mutation."""
     rows = defaultdict[tuple[str, str], Counter[str]](Counter)
-    for mutant, fate in fates.items():
+    for mutant, outcome in outcomes.items():
         for row in ((mutant.file, mutant.kind), ("all", mutant.kind), ("all", "all")):
-            rows[row].update(("mutants", fate.word))
-    heads, kinds = ("mutants", *FATES), (*KINDS, "all")
+            rows[row].update(("mutants", outcome.name))
+    heads, kinds = ("mutants", *OUTCOMES), (*KINDS, "all")
     yield f"{'file':27}{'kind':10}" + "".join(f"{head:>11}" for head in heads)
     for file, kind in sorted(rows, key=lambda row: (row[0] == "all", row[0], kinds.index(row[1]))):
         yield f"{file:27}{kind:10}" + "".join(f"{rows[file, kind][head]:11}" for head in heads)
@@ -122,25 +122,25 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="number of mutants to test in parallel")
     parser.add_argument("--verbose", action="store_true", help="print a line for each mutant")
     options = parser.parse_args()
-    files = sorted(path.relative_to(DIRECT).as_posix() for path in DIRECT.rglob("*.rs"))
+    files = sorted(path.relative_to(MONITORS).as_posix() for path in MONITORS.rglob("*.rs"))
     if unknown := set(options.files) - set(files):
         parser.error(f"native/src/monitors has no {min(unknown)}")
     if min(options.histories, options.jobs) < 1:
         parser.error("--histories and --jobs must be at least 1")
-    listed = {(file, name) for file, name in equivalent() if not options.files or file in options.files}
+    listed = {(file, name) for file, name in read_equivalent() if not options.files or file in options.files}
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    fates = {}
+    outcomes = {}
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(options.jobs) as pool:
-        laws = Laws(Path(folder), sorted(set(options.files)) or files)
-        laws.survey(options.histories)
-        for mutant, fate in zip(laws.mutants, pool.map(laws.fate, range(len(laws.mutants))), strict=True):
-            is_equivalent = fate.word == "survives" and (mutant.file, mutant.name) in listed
-            fates[mutant] = Fate("equivalent") if is_equivalent else fate
+        tester = Tester(Path(folder), sorted(set(options.files)) or files)
+        tester.survey(options.histories)
+        for mutant, outcome in zip(tester.mutants, pool.map(tester.outcome, range(len(tester.mutants))), strict=True):
+            is_equivalent = outcome.name == "survives" and (mutant.file, mutant.name) in listed
+            outcomes[mutant] = Outcome("equivalent") if is_equivalent else outcome
             if options.verbose or mutant.kind == "named":
-                print(told(mutant, fates[mutant]), flush=True)
-    wrong = list(complaints(fates, listed))
-    print(*table(fates), *wrong, sep="\n")
-    return 1 if wrong else 0
+                print(format_outcome(mutant, outcomes[mutant]), flush=True)
+    problems = list(find_problems(outcomes, listed))
+    print(*format_table(outcomes), *problems, sep="\n")
+    return 1 if problems else 0
 
 
 if __name__ == "__main__":

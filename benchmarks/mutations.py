@@ -19,7 +19,7 @@ FLIPPED: Final = {
     "==": ("!=",),
     "!=": ("==",),
 }
-SENTINELS: Final = ("NEVER", "UNTOLD", "NULL", "START")
+SENTINELS: Final = ("NEVER", "UNKNOWN", "NULL", "START")
 NAMED: Final = {
     "containers/both_orders.rs": (
         "touching windows count as disjoint",
@@ -36,7 +36,7 @@ NAMED: Final = {
         "Window { first: 2 * shown + 1, last: 2 * shown + 1 }",
         "if gone == contents.moments.never() { Window { first: 2 * gone, last: 2 * gone } } else { original }",
     ),
-    "containers/vain.rs": ("empty results are not checked", "free.next(window.first)", "window.first"),
+    "containers/empty_takes.rs": ("empty results are not checked", "free.next(window.first)", "window.first"),
 }
 """Known mistakes by file, as (description, original expression, replacement)."""
 
@@ -46,7 +46,7 @@ BOUND: Final = re.compile(r"\.(min|max)\((?!\))")
 ONE: Final = re.compile(r" [+-] (1)\b")
 PENDING: Final = re.compile(r"\.(is_pending)\(")
 BEFORE: Final = re.compile(r"(&& | [-+|&<>=!]?=\s| [<>] |=> |: |[,;|]|\b(if|while|return|else|match|in) )$")
-BEHIND: Final = re.compile(r"\s+(&&|\|\||=>)|[,;]|\s*\{")
+AFTER: Final = re.compile(r"\s+(&&|\|\||=>)|[,;]|\s*\{")
 
 
 class Mutant(NamedTuple):
@@ -70,7 +70,7 @@ class Source:
             for found in pattern.finditer(self.code):
                 change(found)
         if file in NAMED:
-            self.mistake(*NAMED[file])
+            self.apply_named(*NAMED[file])
 
     @property
     def switched(self) -> str:
@@ -95,23 +95,23 @@ class Source:
 
     def forget_one(self, found: re.Match[str]) -> None:
         """Drop a `+ 1` or `- 1`, which usually makes room for a sentinel or steps past a bound."""
-        number = self.number("sentinel", self.before(found.start()), found.end(), "without the 1")
+        number = self.number("sentinel", self.operand_start(found.start()), found.end(), "without the 1")
         self.replace(*found.span(1), f"(if switches::on({number}) {{ 0 }} else {{ 1 }})")
 
     def forget_pending(self, found: re.Match[str]) -> None:
         """Make a call of `is_pending` return false."""
-        number = self.number("sentinel", found.start(1), self.behind(found.end(), None) + 1, "is false")
+        number = self.number("sentinel", found.start(1), self.operand_end(found.end(), None) + 1, "is false")
         self.replace(*found.span(), f".switched_is_pending({number}, ")
 
     def drop(self, found: re.Match[str]) -> None:
         """Replace a `min` or `max` with each of its operands."""
-        span = self.before(found.start()), self.behind(found.end(), None) + 1
+        span = self.operand_start(found.start()), self.operand_end(found.end(), None) + 1
         number, _ = (self.number("tightening", *span, f"is its {side} side") for side in ("left", "right"))
         self.replace(*found.span(), f".switched_{found[1]}({number}, ")
 
     def flip(self, found: re.Match[str]) -> None:
         """Mutate a comparison: change its strictness, negate it, and ignore a sentinel."""
-        start, end, sign = self.before(found.start()), self.behind(found.end(), BEHIND), found[1]
+        start, end, sign = self.operand_start(found.start()), self.operand_end(found.end(), AFTER), found[1]
         changes = [("comparison", f"with {other}", f"*left {other} *right") for other in FLIPPED[sign]]
         if sign in {"==", "!="} and self.code[found.end() : end].startswith(SENTINELS):
             always = "false" if sign == "==" else "true"
@@ -123,7 +123,7 @@ class Source:
         self.replace(*found.span(1), "), &(")
         self.enclose(start, end, "(match (&(", f")) {{ (left, right) => ({value}) }})")
 
-    def mistake(self, name: str, expression: str, changed: str) -> None:
+    def apply_named(self, name: str, expression: str, changed: str) -> None:
         """Apply an entry of `NAMED`."""
         if self.code.count(expression) != 1:
             raise SystemExit(f"{self.file} must contain `{expression}` once; fix NAMED in benchmarks/mutations.py")
@@ -132,7 +132,7 @@ class Source:
         closing = f"; switches::either({number}, original, {changed}) }}"
         self.enclose(start, start + len(expression), "{ let original = ", closing)
 
-    def before(self, at: int) -> int:
+    def operand_start(self, at: int) -> int:
         """Return the start of the operand that ends at `at`."""
         code, depth = self.code, 0
         while depth or not (code[at - 1] in "([{}" or BEFORE.search(code[at - 8 : at])):
@@ -140,7 +140,7 @@ class Source:
             at -= 1
         return len(code) - len(code[at:].lstrip())
 
-    def behind(self, at: int, ends: re.Pattern[str] | None) -> int:
+    def operand_end(self, at: int, ends: re.Pattern[str] | None) -> int:
         """Return the end of the operand that starts at `at`."""
         code, depth = self.code, 0
         while depth or not (code[at] in ")]}" or (ends and ends.match(code, at))):

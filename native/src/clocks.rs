@@ -5,13 +5,13 @@
 
 /// The position of each row, and the number of chains.
 pub struct Chains {
-    pub spots: Vec<Spot>,
+    pub positions: Vec<Position>,
     pub count: usize,
 }
 
 /// A row's chain, and its zero-based index in that chain.
 #[derive(Clone, Copy, Default)]
-pub struct Spot {
+pub struct Position {
     pub chain: u32,
     pub place: i32,
 }
@@ -24,8 +24,8 @@ pub struct Clocks {
 
 impl Clocks {
     /// Creates an empty sequence with space for `capacity` clocks.
-    pub fn new(width: usize, room: usize) -> Self {
-        Self { width, counts: Vec::with_capacity(room * width) }
+    pub fn new(width: usize, capacity: usize) -> Self {
+        Self { width, counts: Vec::with_capacity(capacity * width) }
     }
 
     pub fn clear(&mut self) {
@@ -41,7 +41,7 @@ impl Clocks {
     }
 
     /// Returns the clocks at `at - 1` and `at`.
-    pub fn last_and(&mut self, at: usize) -> (&[i32], &mut [i32]) {
+    pub fn with_previous(&mut self, at: usize) -> (&[i32], &mut [i32]) {
         let (last, this) = self.counts[(at - 1) * self.width..(at + 1) * self.width].split_at_mut(self.width);
         (last, this)
     }

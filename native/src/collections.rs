@@ -6,22 +6,22 @@ use rustc_hash::FxHashMap;
 ///
 /// Returns None if an element is None, was never added, was added twice or occurs twice in one result, or if there are
 /// 2^32 or more added elements or results. O(added + elements).
-pub fn places<Answer: Iterator<Item = Option<i64>>, Told>(
+pub fn places<Elements: Iterator<Item = Option<i64>>, Output>(
     added: impl Iterator<Item = Option<i64>>,
-    answers: impl Iterator<Item = Answer>,
-    tell: impl Fn(u32) -> Told,
-) -> Option<(Vec<Told>, Vec<i64>)> {
+    results: impl Iterator<Item = Elements>,
+    convert: impl Fn(u32) -> Output,
+) -> Option<(Vec<Output>, Vec<i64>)> {
     let added = added.collect::<Option<Vec<_>>>()?;
     let index = Index::new(&added)?;
     let (mut elements, mut starts) = (Vec::new(), vec![0]);
-    let mut shown_by = vec![0; added.len()]; // the last result that contained it, from 1
-    for (number, answer) in (1u32..).zip(answers) {
-        for element in answer {
+    let mut last_result = vec![0; added.len()]; // the last result that contained it, from 1
+    for (number, result) in (1u32..).zip(results) {
+        for element in result {
             let place = index.place(element?)?;
-            if std::mem::replace(&mut shown_by[place as usize], number) == number {
+            if std::mem::replace(&mut last_result[place as usize], number) == number {
                 return None;
             }
-            elements.push(tell(place));
+            elements.push(convert(place));
         }
         starts.push(elements.len() as i64);
     }

@@ -1,7 +1,7 @@
 //! Finds the writes in a read's causal past that compete with the write that it returned.
 
 use crate::clocks::Chains;
-use crate::writers::{Sight, Writers};
+use crate::writers::{VisibleWriters, Writers};
 
 /// Finds for each read and chain the last write of its key in its past, unless that is the write that it returned or in
 /// the past of that write.
@@ -18,14 +18,14 @@ pub fn conflicts(
 ) -> (Vec<i64>, Vec<i64>) {
     let clock = |row: i64| &clocks[row as usize * chains.count..(row as usize + 1) * chains.count];
     let writers = Writers::new(writes, chains, keys);
-    let mut sight = Sight::new(&writers, -1);
+    let mut visible = VisibleWriters::new(&writers, -1);
     let (mut read, mut overwriter, mut passed) = (Vec::new(), Vec::new(), Vec::new());
     for (number, &[row, key, source]) in reads.iter().enumerate() {
         let (mine, known) = (clock(row), (source >= 0).then(|| clock(source)));
-        sight.advance(mine);
-        let own = chains.spots[row as usize].chain as usize;
+        visible.advance(mine);
+        let own = chains.positions[row as usize].chain as usize;
         let seen = |chain| mine[chain] - i32::from(chain == own); // a row is not in its own past
-        sight.last(key, seen, |chain| known.map_or(0, |known| known[chain]), &mut passed);
+        visible.last(key, seen, |chain| known.map_or(0, |known| known[chain]), &mut passed);
         for write in passed.drain(..) {
             read.push(number as i64);
             overwriter.push(i64::from(write.row));

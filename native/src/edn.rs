@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn all_else_is_left_to_others() {
+    fn other_forms_are_left_to_python() {
         for text in ["{:a", "{:a}", "#{1}", "1.5", "007", "\"\\n\"", "a", "#_ 1", "; no", "{:a 1 \"a\" 2}", "]", "\\a"]
         {
             assert_eq!(as_json(text), None, "{text}");

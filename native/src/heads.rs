@@ -1,6 +1,6 @@
 //! The derived predecessors of writes, used while saturating a view.
 
-use crate::clocks::{raise, Clocks, Spot};
+use crate::clocks::{raise, Clocks, Position};
 use crate::gallop::from_the_end;
 
 /// The heads, by chain. A head is a write with a derived incoming edge, stored with the clock of its whole past.
@@ -31,7 +31,7 @@ impl Heads {
     }
 
     /// Sets the past of `write` to `clock`, which must include its old past, and propagates it to later heads.
-    pub fn raise(&mut self, write: Spot, clock: &[i32]) {
+    pub fn raise(&mut self, write: Position, clock: &[i32]) {
         let (own, place) = (write.chain as usize, write.place);
         let Chain { places, clocks } = &mut self.0[own];
         let slot = from_the_end(places.len(), |at| places[at] >= place);

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use rustc_hash::FxHashMap;
 
 /// The size of one generation of recent parts, small enough to stay in the CPU cache.
-const RECENT: usize = 1 << 11;
+const RECENT_PARTS_MAX: usize = 1 << 11;
 
 type Part<'a> = (&'a [u8], i32);
 
@@ -74,7 +74,7 @@ impl<'a> Parts<'a> {
     }
 
     fn remember(&mut self, (part, code): Part<'a>) {
-        if self.recent[0].len() == RECENT {
+        if self.recent[0].len() == RECENT_PARTS_MAX {
             self.recent.swap(0, 1);
             self.recent[0].clear();
         }

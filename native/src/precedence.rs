@@ -1,6 +1,6 @@
 //! A precedence graph over rows, with a topological order and vector clocks.
 
-use crate::clocks::{raise, Chains, Spot};
+use crate::clocks::{raise, Chains, Position};
 use crate::parted::parted;
 
 /// The direct predecessors of each row, and a topological order.
@@ -76,7 +76,7 @@ impl Precedence {
         let mut mine = vec![0i32; width];
         for &row in &self.order {
             mine.fill(0);
-            let Spot { chain, place } = chains.spots[row as usize];
+            let Position { chain, place } = chains.positions[row as usize];
             mine[chain as usize] = place + 1;
             for cause in self.before(row).iter().map(|&cause| cause as usize) {
                 raise(&mut mine, &clocks[cause * width..(cause + 1) * width]);

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
-use crate::clocks::{raise, Chains, Clocks, Spot};
+use crate::clocks::{raise, Chains, Clocks, Position};
 use crate::gallop::from_the_end;
 use crate::heads::Heads;
-use crate::writers::{Sight, Write, Writers};
+use crate::writers::{VisibleWriters, Write, Writers};
 
 /// A history indexed by chain, key and reader. Rows, reads and keys are numbered from 0, and -1 means none.
 pub struct Layout<'a> {
@@ -27,28 +27,28 @@ pub struct Layout<'a> {
 }
 
 /// A derived edge [earlier write, later write, read]: the read follows both writes and returned the later one.
-pub type Pair = [i64; 3];
+pub type Edge = [i64; 3];
 
 /// The result of saturating a view: the derived edges, and the edge that closes a cycle, if any.
 pub struct View {
-    pub pairs: Vec<Pair>,
-    pub clash: Option<Pair>,
+    pub edges: Vec<Edge>,
+    pub conflict: Option<Edge>,
 }
 
 impl<'a> Layout<'a> {
     fn chain(&self, row: i64) -> usize {
-        self.chains.spots[row as usize].chain as usize
+        self.chains.positions[row as usize].chain as usize
     }
 
     fn place(&self, row: i64) -> i32 {
-        self.chains.spots[row as usize].place
+        self.chains.positions[row as usize].place
     }
 
     fn reads(&self, row: i64) -> std::ops::Range<usize> {
         self.first_read[row as usize] as usize..self.first_read[row as usize + 1] as usize
     }
 
-    fn given(&self, row: i64) -> Cow<'a, [i32]> {
+    fn base_clock(&self, row: i64) -> Cow<'a, [i32]> {
         if let Some(clocks) = self.clocks {
             return clocks[row as usize * self.chains.count..(row as usize + 1) * self.chains.count].into();
         }
@@ -74,7 +74,7 @@ pub fn search<'a>(layout: &'a Layout, readers: impl Iterator<Item = Reader<'a>>)
     let (mut found, mut own) = (Vec::new(), Clocks::new(layout.chains.count, 0));
     for reader in readers {
         let view = Search::new(layout, reader, &mut own).run();
-        let is_last = view.clash.is_some();
+        let is_last = view.conflict.is_some();
         found.push(view);
         if is_last {
             break;
@@ -111,11 +111,11 @@ struct Search<'a> {
     /// Scratch space for `Heads::join`.
     joined: Vec<i32>,
     heads: Heads,
-    sight: Sight<'a>,
+    visible: VisibleWriters<'a>,
     returned: FxHashMap<u32, Write>,
     /// The rows whose reads must be rechecked, each with the clock up to which they were checked.
     dirty: BTreeMap<usize, Vec<i32>>,
-    pairs: Vec<Pair>,
+    edges: Vec<Edge>,
 }
 
 impl<'a> Search<'a> {
@@ -125,13 +125,16 @@ impl<'a> Search<'a> {
         own.clear();
         let (mut reads, mut first_read) = (Vec::new(), vec![0]);
         for &row in rows {
-            own.push(&layout.given(row));
+            own.push(&layout.base_clock(row));
             is_mine[layout.chain(row)] = true;
             let all = layout.reads(row).map(|read| (read as u32, layout.reads[read]));
-            reads.extend(all.filter(|&(_, [about, _])| key < 0 || about == key).map(|(read, [key, source])| Read {
-                read,
-                key: key as u32,
-                source: (source >= 0).then(|| Write { row: source as u32, spot: layout.chains.spots[source as usize] }),
+            reads.extend(all.filter(|&(_, [about, _])| key < 0 || about == key).map(|(read, [key, source])| {
+                Read {
+                    read,
+                    key: key as u32,
+                    source: (source >= 0)
+                        .then(|| Write { row: source as u32, position: layout.chains.positions[source as usize] }),
+                }
             }));
             first_read.push(reads.len() as u32);
         }
@@ -145,27 +148,27 @@ impl<'a> Search<'a> {
             done: 0,
             joined: vec![0; width],
             heads: Heads::new(width),
-            sight: Sight::new(&layout.writers, key),
+            visible: VisibleWriters::new(&layout.writers, key),
             returned: FxHashMap::default(),
             dirty: BTreeMap::new(),
-            pairs: Vec::new(),
+            edges: Vec::new(),
         }
     }
 
     fn run(mut self) -> View {
-        let clash = (0..self.rows.len()).find_map(|at| self.step(at));
-        View { pairs: self.pairs, clash }
+        let conflict = (0..self.rows.len()).find_map(|at| self.step(at));
+        View { edges: self.edges, conflict }
     }
 
     /// Adds the next row, checks its reads, and rechecks the reads whose past grows as a result.
-    fn step(&mut self, at: usize) -> Option<Pair> {
-        if let Some(clash) = self.advance(at) {
-            return Some(clash);
+    fn step(&mut self, at: usize) -> Option<Edge> {
+        if let Some(conflict) = self.advance(at) {
+            return Some(conflict);
         }
         let mut next = Some((at, None));
         while let Some((again, checked)) = next {
-            if let Some(clash) = self.check(again, checked.as_deref()) {
-                return Some(clash);
+            if let Some(conflict) = self.check(again, checked.as_deref()) {
+                return Some(conflict);
             }
             next = self.dirty.pop_first().map(|(at, checked)| (at, Some(checked)));
         }
@@ -178,14 +181,14 @@ impl<'a> Search<'a> {
 
     /// Returns the clock of a write without consulting the heads.
     fn clock(&self, write: Write) -> Clock<'_> {
-        if self.is_mine[write.spot.chain as usize] {
+        if self.is_mine[write.position.chain as usize] {
             let (rows, row) = (&self.rows[..self.done], i64::from(write.row));
             let at = from_the_end(self.done, |at| rows[at] >= row);
             if rows.get(at) == Some(&row) {
                 return Clock { counts: self.own.at(at).into(), is_whole: true };
             }
         }
-        Clock { counts: self.layout.given(i64::from(write.row)), is_whole: false }
+        Clock { counts: self.layout.base_clock(i64::from(write.row)), is_whole: false }
     }
 
     fn whole_clock(&self, write: Write) -> Vec<i32> {
@@ -203,20 +206,20 @@ impl<'a> Search<'a> {
     }
 
     /// Orders the reader's next transaction after its previous one and after the writes that it read.
-    fn advance(&mut self, at: usize) -> Option<Pair> {
+    fn advance(&mut self, at: usize) -> Option<Edge> {
         let row = self.rows[at];
         if self.layout.clocks.is_none() {
             for Read { read, source, .. } in self.reads(at).map(|read| self.reads[read]) {
                 let Some(source) = source else { continue };
                 let clock = self.whole_clock(source);
-                if holds(&clock, self.layout.chains.spots[row as usize]) {
+                if includes(&clock, self.layout.chains.positions[row as usize]) {
                     return Some([row, i64::from(source.row), i64::from(read)]);
                 }
                 raise(self.own.at_mut(at), &clock);
             }
         } // otherwise the base clocks contain these edges and are acyclic
         if at > 0 {
-            let (last, mine) = self.own.last_and(at);
+            let (last, mine) = self.own.with_previous(at);
             raise(mine, last);
             self.joined.copy_from_slice(last);
             self.heads.join(mine, &mut self.joined);
@@ -226,15 +229,15 @@ impl<'a> Search<'a> {
     }
 
     /// Orders each write in the past of a row's reads before the write that the read returned.
-    fn check(&mut self, at: usize, checked: Option<&[i32]>) -> Option<Pair> {
+    fn check(&mut self, at: usize, checked: Option<&[i32]>) -> Option<Edge> {
         let row = self.rows[at];
-        self.sight.advance(self.own.at(self.done - 1));
+        self.visible.advance(self.own.at(self.done - 1));
         let mut counts = self.own.at(at).to_vec();
         counts[self.layout.chain(row)] = self.layout.place(row);
         for read in self.reads(at) {
             let read = self.reads[read];
-            if let Some(clash) = self.order(read, &counts, checked) {
-                return Some(clash);
+            if let Some(conflict) = self.order(read, &counts, checked) {
+                return Some(conflict);
             }
             match read.source {
                 Some(source) => self.returned.insert(read.key, source),
@@ -245,7 +248,7 @@ impl<'a> Search<'a> {
     }
 
     /// Derives the edges for one read whose past is `counts`, skipping the part that was already `checked`.
-    fn order(&mut self, Read { read, key, source }: Read, counts: &[i32], checked: Option<&[i32]>) -> Option<Pair> {
+    fn order(&mut self, Read { read, key, source }: Read, counts: &[i32], checked: Option<&[i32]>) -> Option<Edge> {
         let known = source.map(|source| self.clock(source));
         let candidates = self.candidates(key, counts, checked, known.as_ref().map(|clock| &*clock.counts));
         if candidates.is_empty() {
@@ -253,17 +256,18 @@ impl<'a> Search<'a> {
         }
         let mut known = known.map(|clock| self.whole(clock));
         for before in candidates {
-            if known.as_ref().is_some_and(|clock| holds(clock, before.spot)) {
+            if known.as_ref().is_some_and(|clock| includes(clock, before.position)) {
                 continue;
             }
             let clock = self.whole_clock(before);
-            let pair = [i64::from(before.row), source.map_or(-1, |source| i64::from(source.row)), i64::from(read)];
-            let Some((known, source)) = known.as_mut().zip(source).filter(|&(_, source)| !holds(&clock, source.spot))
+            let edge = [i64::from(before.row), source.map_or(-1, |source| i64::from(source.row)), i64::from(read)];
+            let Some((known, source)) =
+                known.as_mut().zip(source).filter(|&(_, source)| !includes(&clock, source.position))
             else {
-                return Some(pair);
+                return Some(edge);
             };
             raise(known, &clock);
-            self.add(pair, source, known);
+            self.add(edge, source, known);
         }
         None
     }
@@ -272,20 +276,20 @@ impl<'a> Search<'a> {
     /// previous read returned comes first, because it often implies the rest.
     fn candidates(&self, key: u32, counts: &[i32], checked: Option<&[i32]>, known: Option<&[i32]>) -> Vec<Write> {
         let known = |chain: usize| known.map_or(0, |clock| clock[chain]).max(checked.map_or(0, |clock| clock[chain]));
-        let is_between = |&Write { spot: Spot { chain, place }, .. }: &Write| {
+        let is_between = |&Write { position: Position { chain, place }, .. }: &Write| {
             (known(chain as usize)..counts[chain as usize]).contains(&place)
         };
         let mut found = Vec::new();
         found.extend(self.returned.get(&key).copied().filter(is_between));
-        self.sight.last(i64::from(key), |chain| counts[chain], known, &mut found);
+        self.visible.last(i64::from(key), |chain| counts[chain], known, &mut found);
         found
     }
 
     /// Records an edge, raises the later write's clock to `clock`, and propagates that to its successors.
-    fn add(&mut self, pair: Pair, later: Write, clock: &[i32]) {
-        self.pairs.push(pair);
-        let (chain, place) = (later.spot.chain as usize, later.spot.place);
-        self.heads.raise(later.spot, clock);
+    fn add(&mut self, edge: Edge, later: Write, clock: &[i32]) {
+        self.edges.push(edge);
+        let (chain, place) = (later.position.chain as usize, later.position.place);
+        self.heads.raise(later.position, clock);
         let low = from_the_end(self.done, |at| self.own.at(at)[chain] > place);
         for at in low..self.done {
             let before = self.own.at(at).to_vec();
@@ -299,6 +303,6 @@ impl<'a> Search<'a> {
     }
 }
 
-fn holds(clock: &[i32], Spot { chain, place }: Spot) -> bool {
+fn includes(clock: &[i32], Position { chain, place }: Position) -> bool {
     clock[chain as usize] > place
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::clocks::{Chains, Spot};
+use crate::clocks::{Chains, Position};
 use crate::gallop::gallop;
 use crate::parted::parted;
 
@@ -10,7 +10,7 @@ use crate::parted::parted;
 #[derive(Clone, Copy, Default)]
 pub struct Write {
     pub row: u32,
-    pub spot: Spot,
+    pub position: Position,
 }
 
 /// The writers of every key.
@@ -23,39 +23,39 @@ pub struct Writers {
     writers: Vec<(i32, u32)>,
     begins: Vec<u32>,
     /// The (index in chain, group) of the writes by chain, and the offsets of the chains.
-    told: Vec<(i32, u32)>,
-    first_told: Vec<u32>,
+    chain_writes: Vec<(i32, u32)>,
+    chain_starts: Vec<u32>,
 }
 
 impl Writers {
     /// Indexes fewer than 2^32 (row, key) pairs with keys below `keys`. O(writes) if each chain's writes are in order.
     pub fn new(writes: &[[i64; 2]], chains: &Chains, keys: usize) -> Self {
         let by_chain = writes.iter().map(|&[row, key]| {
-            let spot = chains.spots[row as usize];
-            (spot.chain as usize, (Write { row: row as u32, spot }, key as u32))
+            let position = chains.positions[row as usize];
+            (position.chain as usize, (Write { row: row as u32, position }, key as u32))
         });
-        let (mut writes, first_told) = parted(by_chain, chains.count);
-        for bounds in first_told.windows(2) {
-            writes[bounds[0] as usize..bounds[1] as usize].sort_by_key(|(write, _)| write.spot.place);
+        let (mut writes, chain_starts) = parted(by_chain, chains.count);
+        for bounds in chain_starts.windows(2) {
+            writes[bounds[0] as usize..bounds[1] as usize].sort_by_key(|(write, _)| write.position.place);
         }
         let (mut last, mut groups) = (vec![u32::MAX; keys], Vec::new());
-        for &(Write { spot, .. }, key) in &writes {
-            if std::mem::replace(&mut last[key as usize], spot.chain) != spot.chain {
-                groups.push((key as usize, spot.chain));
+        for &(Write { position, .. }, key) in &writes {
+            if std::mem::replace(&mut last[key as usize], position.chain) != position.chain {
+                groups.push((key as usize, position.chain));
             }
         }
         let (chains, first_group) = parted(groups.into_iter(), keys);
         let mut group = first_group.clone(); // each key's group in the current chain
-        let tell = |&(Write { spot, .. }, key): &(Write, u32)| {
+        let locate = |&(Write { position, .. }, key): &(Write, u32)| {
             let group = &mut group[key as usize];
-            *group += u32::from(chains[*group as usize] != spot.chain);
-            (spot.place, *group)
+            *group += u32::from(chains[*group as usize] != position.chain);
+            (position.place, *group)
         };
-        let told: Vec<_> = writes.iter().map(tell).collect();
+        let chain_writes: Vec<_> = writes.iter().map(locate).collect();
         let by_group =
-            told.iter().zip(&writes).map(|(&(place, group), (write, _))| (group as usize, (place, write.row)));
+            chain_writes.iter().zip(&writes).map(|(&(place, group), (write, _))| (group as usize, (place, write.row)));
         let (writers, begins) = parted(by_group, chains.len());
-        Self { chains, first_group, writers, begins, told, first_told }
+        Self { chains, first_group, writers, begins, chain_writes, chain_starts }
     }
 
     fn groups(&self, key: i64) -> Range<usize> {
@@ -64,7 +64,7 @@ impl Writers {
 }
 
 /// The visible writers of one key, or of all keys, under a clock that only grows.
-pub struct Sight<'a> {
+pub struct VisibleWriters<'a> {
     writers: &'a Writers,
     key: i64,
     /// For each chain, the offset of its first write that is not yet visible.
@@ -73,11 +73,11 @@ pub struct Sight<'a> {
     last: Vec<(i32, u32)>,
 }
 
-impl<'a> Sight<'a> {
+impl<'a> VisibleWriters<'a> {
     /// Creates a cursor for one key, or for all keys if `key` is -1.
     pub fn new(writers: &'a Writers, key: i64) -> Self {
         let (groups, next) = if key < 0 {
-            (0..writers.chains.len(), writers.first_told.clone())
+            (0..writers.chains.len(), writers.chain_starts.clone())
         } else {
             (writers.groups(key), Vec::new())
         };
@@ -98,8 +98,9 @@ impl<'a> Sight<'a> {
             return;
         }
         for (chain, &count) in counts.iter().enumerate() {
-            let told = &writers.told[self.next[chain] as usize..writers.first_told[chain + 1] as usize];
-            for &(place, group) in told.iter().take_while(|&&(place, _)| place < count) {
+            let chain_writes =
+                &writers.chain_writes[self.next[chain] as usize..writers.chain_starts[chain + 1] as usize];
+            for &(place, group) in chain_writes.iter().take_while(|&&(place, _)| place < count) {
                 let last = &mut self.last[group as usize];
                 *last = (place, last.1 + 1);
                 self.next[chain] += 1;
@@ -128,7 +129,7 @@ impl<'a> Sight<'a> {
                 place = earlier[before - 1].0;
                 at = self.writers.begins[group] as usize + before - 1;
             }
-            found.push(Write { row: self.writers.writers[at].1, spot: Spot { chain, place } });
+            found.push(Write { row: self.writers.writers[at].1, position: Position { chain, place } });
         }
     }
 }

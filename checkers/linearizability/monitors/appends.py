@@ -9,18 +9,18 @@ from __future__ import annotations
 
 from typing import Final
 
-from . import chains, namesakes
-from .operations import Core, Deed, Linearization, Operations, Told
+from . import chains, duplicate_appends
+from .operations import Core, Encoding, Linearization, Operations, OpKind
 
 METHOD: Final = "matching observed elements with appends"
 RULE: Final = "a read must contain each earlier append exactly once, and all reads must agree on the order"
 ADDS_UP: Final = True
 DEEDS: Final = {
-    "append": Deed(chains.APPEND, Told.VALUE),
-    "get": Deed(chains.GET, answer=Told.LIST),
+    "append": OpKind(chains.APPEND, Encoding.VALUE),
+    "get": OpKind(chains.GET, result=Encoding.LIST),
 }
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
     found = chains.decide(operations)
-    return namesakes.decide(operations) if found is None else found
+    return duplicate_appends.decide(operations) if found is None else found

@@ -10,7 +10,7 @@ Cost: nearly linear time.
 from __future__ import annotations
 
 from . import containers
-from .containers import Contents, Discipline, Soonest, Vain
+from .containers import Contents, Discipline, EarliestEnd, EmptyTakes
 from .operations import Core, Linearization, Operations
 from .queue import DEEDS
 
@@ -20,19 +20,21 @@ METHOD = "the lifetimes of elements"
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    return containers.decide(Discipline(_order, _due, containers.of_one), operations)
+    return containers.decide(Discipline(_order, _deadlines, containers.completing_operations), operations)
 
 
 def _order(contents: Contents) -> list[int]:
-    vain = Vain(contents)
-    adds, shows = [], []
+    empty_takes = EmptyTakes(contents)
+    adds, observations = [], []
     for element in contents.elements:
-        part = vain.part(element.taken.first)
-        adds.append((vain.step(part, element.added.first), element.adder))
-        shows += [(vain.step(part, window.first), show) for show, window in contents.shows(element)]
-    return vain.row(adds, shows)
+        part = empty_takes.part(element.taken.first)
+        adds.append((empty_takes.step(part, element.added.first), element.adder))
+        observations += [
+            (empty_takes.step(part, window.first), observer) for observer, window in contents.observations(element)
+        ]
+    return empty_takes.order(adds, observations)
 
 
-def _due(contents: Contents) -> list[int]:
-    soonest = Soonest(contents)
-    return [soonest.after(element.added.last) for element in contents.elements]
+def _deadlines(contents: Contents) -> list[int]:
+    earliest_end = EarliestEnd(contents)
+    return [earliest_end.after(element.added.last) for element in contents.elements]

@@ -16,8 +16,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from .operations import Core, Linearization, Operations
-from .ranks import Reversed, by_rank
-from .zones import Zone, ZoneClash, ordered
+from .ranks import Inversion, order_by_rank
+from .zones import Zone, ZoneConflict, order_zones
 
 PUT, APPEND, GET = range(3)
 
@@ -25,7 +25,7 @@ START: Final = 0
 """The id of the chain that starts with the empty list. Other chains use their first operation's index plus one."""
 
 
-class ChainClash(Exception):  # a result, not an error
+class ChainConflict(Exception):  # a result, not an error
     """Raised with operations whose results contradict each other."""
 
     def __init__(self, *operations: int) -> None:
@@ -35,13 +35,13 @@ class ChainClash(Exception):  # a result, not an error
 
 def decide(operations: Operations) -> Linearization | Core | None:
     """Return a linearization or a core, or None if an element is added more than once."""
-    adds = [each for each in range(len(operations)) if operations.deed[each] != GET]
+    adds = [each for each in range(len(operations)) if operations.kind[each] != GET]
     adder = {operations.first[each]: each for each in adds}
     if len(adder) < len(adds):
         return None
     try:
         return Linearization(_Chains(operations, adder).order())
-    except ChainClash as found:
+    except ChainConflict as found:
         return found.core
 
 
@@ -54,43 +54,43 @@ class _Chains:
         self.longest: dict[int, int] = {}
         """For each chain, the first get with the longest result."""
         completed = [each for each in range(len(operations)) if not operations.is_pending(each)]
-        gets = [each for each in completed if operations.deed[each] == GET]
-        self.see(gets)
+        gets = [each for each in completed if operations.kind[each] == GET]
+        self.assign_gets(gets)
         for chain in sorted(self.longest):
-            self.claim(chain)
+            self.assign_adders(chain)
         for get in gets:
             longest = self.longest[self.chain[get]]
             if self.seen_by(longest)[: len(self.seen_by(get))] != self.seen_by(get):
-                raise ChainClash(get, longest)
+                raise ChainConflict(get, longest)
         for each in completed:
             self.chain.setdefault(each, each + 1)
 
     def seen_by(self, get: int) -> Sequence[int]:
-        return self.operations.lists[self.operations.answer[get]]
+        return self.operations.lists[self.operations.result[get]]
 
-    def see(self, gets: Iterable[int]) -> None:
+    def assign_gets(self, gets: Iterable[int]) -> None:
         """Assign each get to a chain, based on the first element of its result."""
         for get in gets:
             seen = self.seen_by(get)
             if seen and seen[0] not in self.adder:
-                raise ChainClash(get)
+                raise ChainConflict(get)
             first = self.adder[seen[0]] if seen else None
-            begins_anew = first is not None and self.operations.deed[first] == PUT
+            begins_anew = first is not None and self.operations.kind[first] == PUT
             self.chain[get] = first + 1 if first is not None and begins_anew else START
             self.level[get] = 2 * len(seen)
             longest = self.longest.setdefault(self.chain[get], get)
             if self.level[longest] < self.level[get]:
                 self.longest[self.chain[get]] = get
 
-    def claim(self, chain: int) -> None:
+    def assign_adders(self, chain: int) -> None:
         """Assign to a chain the operations that added its observed elements."""
         longest = self.longest[chain]
         for at, element in enumerate(self.seen_by(longest)):
             by = self.adder.get(element)
-            if by is None or (self.operations.deed[by] == PUT) != (at == 0 and chain != START):
-                raise ChainClash(longest)
+            if by is None or (self.operations.kind[by] == PUT) != (at == 0 and chain != START):
+                raise ChainConflict(longest)
             if by in self.chain:
-                raise ChainClash(longest, self.longest[self.chain[by]])
+                raise ChainConflict(longest, self.longest[self.chain[by]])
             self.chain[by], self.level[by] = chain, 2 * at + 1
 
     def order(self) -> list[int]:
@@ -99,16 +99,18 @@ class _Chains:
         for each in sorted(self.chain):
             members.setdefault(self.chain[each], []).append(each)
         chains = sorted(members)
-        order = ordered([self.zone(chain, members[chain]) for chain in chains])
-        if isinstance(order, ZoneClash):
-            raise ChainClash(*(each for at in order for each in self.extremes(chains[at], members[chains[at]])))
+        order = order_zones([self.zone(chain, members[chain]) for chain in chains])
+        if isinstance(order, ZoneConflict):
+            raise ChainConflict(*(each for at in order for each in self.extremes(chains[at], members[chains[at]])))
         base, count = {}, 0
         for at in order:
             base[chains[at]] = count
             count += 2 + 2 * len(members[chains[at]])
-        found = by_rank(self.operations, {each: base[chain] + self.level[each] for each, chain in self.chain.items()})
-        if isinstance(found, Reversed):
-            raise ChainClash(*self.shown(found))
+        found = order_by_rank(
+            self.operations, {each: base[chain] + self.level[each] for each, chain in self.chain.items()}
+        )
+        if isinstance(found, Inversion):
+            raise ChainConflict(*self.with_evidence(found))
         return found
 
     def zone(self, chain: int, members: Sequence[int]) -> Zone:
@@ -118,10 +120,10 @@ class _Chains:
     def extremes(self, chain: int, members: Sequence[int]) -> Sequence[int]:
         """Return the operations that bound a chain's zone: the first to complete and the last to be invoked."""
         first = [] if chain == START else [min(members, key=self.operations.ended.__getitem__)]
-        return self.shown([*first, max(members, key=self.operations.began.__getitem__)])
+        return self.with_evidence([*first, max(members, key=self.operations.began.__getitem__)])
 
-    def shown(self, operations: Sequence[int]) -> Sequence[int]:
+    def with_evidence(self, operations: Sequence[int]) -> Sequence[int]:
         """Return these operations of one chain, plus a get that proves their membership if one is needed."""
         highest = max(reversed(operations), key=self.level.__getitem__)
         longest = self.longest.get(self.chain[highest])
-        return operations if longest is None or self.operations.deed[highest] == GET else [*operations, longest]
+        return operations if longest is None or self.operations.kind[highest] == GET else [*operations, longest]

@@ -12,41 +12,41 @@ from __future__ import annotations
 from typing import Final
 
 from .events import events
-from .operations import Core, Deed, Linearization, Operations, Told
-from .ranks import Reversed, by_rank
+from .operations import Core, Encoding, Linearization, Operations, OpKind
+from .ranks import Inversion, order_by_rank
 
 METHOD: Final = "matching observed elements with adds"
 RULE: Final = "a read must contain everything added or read before it, and of any two reads one must contain the other"
 ADDS_UP: Final = True
 ADD, LOOK = range(2)
-DEEDS: Final = {"add": Deed(ADD, Told.VALUE), "look": Deed(LOOK, answer=Told.LIST)}
+DEEDS: Final = {"add": OpKind(ADD, Encoding.VALUE), "look": OpKind(LOOK, result=Encoding.LIST)}
 
 
 def decide(operations: Operations) -> Linearization | Core:
     adder: dict[int, int] = {}
     for each in range(len(operations)):
-        if operations.deed[each] == ADD:
+        if operations.kind[each] == ADD:
             adder.setdefault(operations.first[each], each)
     seen = _seen(operations, adder)
     if isinstance(seen, Core):
         return seen
-    found = by_rank(operations, _ranks(operations, adder, seen))
-    if not isinstance(found, Reversed):
+    found = order_by_rank(operations, _ranks(operations, adder, seen))
+    if not isinstance(found, Inversion):
         return Linearization(found)
-    added = all(operations.deed[each] == ADD for each in found)
+    added = all(operations.kind[each] == ADD for each in found)
     return Core(sorted({*found, *([seen[operations.first[found.second]]] if added else [])}))
 
 
 def _elements(operations: Operations, look: int) -> tuple[int, ...]:
-    return tuple(operations.lists[operations.answer[look]])
+    return tuple(operations.lists[operations.result[look]])
 
 
 def _seen(operations: Operations, adder: dict[int, int]) -> dict[int, int] | Core:
     """Map each element to the first of the smallest reads that contain it, or return a core if reads conflict."""
     first: dict[int, int] = {}
     for each in range(len(operations)):
-        if operations.deed[each] == LOOK and not operations.is_pending(each):
-            first.setdefault(operations.answer[each], each)
+        if operations.kind[each] == LOOK and not operations.is_pending(each):
+            first.setdefault(operations.result[each], each)
     seen: dict[int, int] = {}
     before = None
     for look in sorted(first.values(), key=lambda each: (len(_elements(operations, each)), each)):
@@ -67,7 +67,7 @@ def _ranks(operations: Operations, adder: dict[int, int], seen: dict[int, int]) 
     for _, each, is_end in events(operations):
         if is_end:
             reached = max(reached, rank[each])
-        elif operations.deed[each] == LOOK:
+        elif operations.kind[each] == LOOK:
             if not operations.is_pending(each):
                 rank[each] = 2 * len(_elements(operations, each))
         else:

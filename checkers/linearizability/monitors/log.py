@@ -1,4 +1,4 @@
-"""Linearizability monitor for a log: `append` returns the entry's offset and `read` returns an entry or null.
+"""Linearizability monitor for a log: `append` returns the entry's offset and `check_reads` returns an entry or null.
 
 The append of entry k has rank 2k + 1. Reads of that entry come later, and reads that found the offset empty come
 earlier, each as early as real-time order allows. An offset that no completed append returned is assigned to a pending
@@ -14,19 +14,19 @@ from collections.abc import Iterator
 from typing import Final
 
 from .events import events
-from .operations import NULL, Core, Deed, Linearization, Operations, Told
-from .ranks import Reversed, by_rank
+from .operations import NULL, Core, Encoding, Linearization, Operations, OpKind
+from .ranks import Inversion, order_by_rank
 
 METHOD: Final = "the returned offsets"
 RULE: Final = "offsets must number the appends in order, and a read must find any entry appended before it"
 APPEND, READ = range(2)
 DEEDS: Final = {
-    "append": Deed(APPEND, Told.ELEMENT, Told.NUMBER),
-    "read": Deed(READ, Told.NUMBER, Told.VALUE),
+    "append": OpKind(APPEND, Encoding.ELEMENT, Encoding.NUMBER),
+    "read": OpKind(READ, Encoding.NUMBER, Encoding.VALUE),
 }
 
 
-class OffsetClash(Exception):  # a result, not an error
+class OffsetConflict(Exception):  # a result, not an error
     """Raised with operations whose results contradict each other."""
 
     def __init__(self, *operations: int) -> None:
@@ -34,16 +34,16 @@ class OffsetClash(Exception):  # a result, not an error
         self.core = Core(sorted(set(operations)))
 
 
-class Doubtful(Exception):  # a result, not an error
+class AmbiguousAppend(Exception):  # a result, not an error
     """Raised if a conflict depends on a guess about which pending append wrote an entry."""
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
     try:
         return Linearization(_Entries(operations).order())
-    except OffsetClash as found:
+    except OffsetConflict as found:
         return found.core
-    except Doubtful:
+    except AmbiguousAppend:
         return None
 
 
@@ -54,92 +54,92 @@ class _Entries:
         self.operations = operations
         self.adder: dict[int, int] = {}
         self.reader: dict[int, int] = {}
-        shown = [0 if offset is None else offset + 1 for offset in map(self.shows, range(len(operations)))]
-        self.count = max(shown, default=0)
-        if self.count > sum(deed == APPEND for deed in operations.deed):
-            raise OffsetClash(shown.index(self.count))
-        self.place()
-        self.read()
-        self.is_guess = self.guess()
+        lengths = [0 if offset is None else offset + 1 for offset in map(self.entry_offset, range(len(operations)))]
+        self.count = max(lengths, default=0)
+        if self.count > sum(kind == APPEND for kind in operations.kind):
+            raise OffsetConflict(lengths.index(self.count))
+        self.assign_completed()
+        self.check_reads()
+        self.is_guess = self.assign_pending()
         """Whether several pending appends could have written an entry that was read."""
 
-    def shows(self, each: int) -> int | None:
+    def entry_offset(self, each: int) -> int | None:
         """Return the offset at which an operation proves that there is an entry, if any."""
         operations = self.operations
         if operations.is_pending(each):
             return None
-        if operations.deed[each] == APPEND:
-            return operations.answer[each]
-        return None if operations.answer[each] == NULL else operations.first[each]
+        if operations.kind[each] == APPEND:
+            return operations.result[each]
+        return None if operations.result[each] == NULL else operations.first[each]
 
-    def told(self, deed: int) -> Iterator[tuple[int, int]]:
+    def with_offsets(self, kind: int) -> Iterator[tuple[int, int]]:
         """Yield each operation of this kind that proves an entry, with the entry's offset."""
-        for each, done in enumerate(self.operations.deed):
-            if done == deed and (offset := self.shows(each)) is not None:
+        for each, done in enumerate(self.operations.kind):
+            if done == kind and (offset := self.entry_offset(each)) is not None:
                 yield each, offset
 
-    def place(self) -> None:
+    def assign_completed(self) -> None:
         """Assign each completed append to the offset that it returned."""
-        for each, offset in self.told(APPEND):
+        for each, offset in self.with_offsets(APPEND):
             if self.adder.setdefault(offset, each) != each:
-                raise OffsetClash(self.adder[offset], each)
+                raise OffsetConflict(self.adder[offset], each)
 
-    def read(self) -> None:
+    def check_reads(self) -> None:
         """Check that all reads of an offset agree with each other and with its append."""
-        first, answer = self.operations.first, self.operations.answer
-        for each, offset in self.told(READ):
+        first, result = self.operations.first, self.operations.result
+        for each, offset in self.with_offsets(READ):
             if offset in self.adder:
                 by, entry = self.adder[offset], first[self.adder[offset]]
             else:
                 by = self.reader.setdefault(offset, each)
-                entry = answer[by]
-            if entry != answer[each]:
-                raise OffsetClash(by, each)
+                entry = result[by]
+            if entry != result[each]:
+                raise OffsetConflict(by, each)
 
-    def guess(self) -> bool:
+    def assign_pending(self) -> bool:
         """Assign pending appends to the remaining offsets, and return whether the choice was ambiguous."""
         operations = self.operations
-        left = [each for each, deed in enumerate(operations.deed) if deed == APPEND and operations.is_pending(each)]
-        values = {offset: operations.answer[reader] for offset, reader in self.reader.items()}
+        left = [each for each, kind in enumerate(operations.kind) if kind == APPEND and operations.is_pending(each)]
+        values = {offset: operations.result[reader] for offset, reader in self.reader.items()}
         for offset in sorted(values):
             adder = next((each for each in left if operations.first[each] == values[offset]), None)
             if adder is None:
-                raise OffsetClash(*self.all_about(values[offset]))
+                raise OffsetConflict(*self.operations_on(values[offset]))
             self.adder[offset] = adder
             left.remove(adder)
         free = iter(left)
         self.adder.update((offset, next(free)) for offset in range(self.count) if offset not in self.adder)
         return any(operations.first[each] in values.values() for each in left)
 
-    def all_about(self, value: int) -> list[int]:
+    def operations_on(self, value: int) -> list[int]:
         """Return the completed appends of `value`, and the reads of it at offsets that no append returned."""
-        appends = [each for each, _ in self.told(APPEND) if self.operations.first[each] == value]
-        return appends + [each for each in self.reader.values() if self.operations.answer[each] == value]
+        appends = [each for each, _ in self.with_offsets(APPEND) if self.operations.first[each] == value]
+        return appends + [each for each in self.reader.values() if self.operations.result[each] == value]
 
     def order(self) -> list[int]:
-        operations, why = self.operations, dict[int, int]()  # the operation that forces each rank
+        operations, cause = self.operations, dict[int, int]()  # the operation that forces each rank
         rank, reached = {each: 2 * offset + 1 for offset, each in self.adder.items()}, (0, 0)
         for _, each, is_end in events(operations):
             if is_end:
-                reached = max(reached, (rank[each], why.get(each, each)))
-            elif operations.deed[each] == READ and not operations.is_pending(each):
-                offset = self.shows(each)
-                rank[each], why[each] = max((0 if offset is None else 2 * offset + 2, each), reached)
+                reached = max(reached, (rank[each], cause.get(each, each)))
+            elif operations.kind[each] == READ and not operations.is_pending(each):
+                offset = self.entry_offset(each)
+                rank[each], cause[each] = max((0 if offset is None else 2 * offset + 2, each), reached)
                 if offset is None and rank[each] > 2 * operations.first[each]:
-                    raise OffsetClash(why[each], each)
-        found = by_rank(operations, rank)
-        if isinstance(found, Reversed):
-            raise self.clash(why.get(found.first, found.first), found.second, rank[found.second] // 2)
+                    raise OffsetConflict(cause[each], each)
+        found = order_by_rank(operations, rank)
+        if isinstance(found, Inversion):
+            raise self.conflict(cause.get(found.first, found.first), found.second, rank[found.second] // 2)
         return found
 
-    def clash(self, first: int, second: int, offset: int) -> OffsetClash | Doubtful:
+    def conflict(self, first: int, second: int, offset: int) -> OffsetConflict | AmbiguousAppend:
         """Explain an inversion: `first` proves an entry at or after `offset`, but completed before `second` began."""
         if not self.operations.is_pending(second):
-            return OffsetClash(first, second)
+            return OffsetConflict(first, second)
         if offset in self.reader and not self.is_guess:
-            return OffsetClash(*self.all_about(self.operations.answer[self.reader[offset]]), first)
+            return OffsetConflict(*self.operations_on(self.operations.result[self.reader[offset]]), first)
         if self.reader:
-            return Doubtful()
-        known = self.shows(first)
+            return AmbiguousAppend()
+        known = self.entry_offset(first)
         assert known is not None
-        return OffsetClash(first, *(each for each, at in self.told(APPEND) if each < second and at > known))
+        return OffsetConflict(first, *(each for each, at in self.with_offsets(APPEND) if each < second and at > known))

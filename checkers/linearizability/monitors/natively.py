@@ -17,7 +17,7 @@ LONG: Final = 50_000
 """The minimum number of operations that justifies a thread."""
 
 
-def decide(columns: ToldColumns, kind: str) -> list[Answer]:
+def decide(columns: ToldColumns, algorithm: str) -> list[Answer]:
     """Return the monitor's result for each object.
 
     Raises:
@@ -25,28 +25,28 @@ def decide(columns: ToldColumns, kind: str) -> list[Answer]:
     """
     count = min(len(columns.deed) // LONG, len(columns.keys), os.cpu_count() or 1)
     if not count:
-        return _share(columns, kind, 1, 0)
+        return _decide_share(columns, algorithm, 1, 0)
     from multiprocessing.pool import ThreadPool  # noqa: PLC0415  # slow to import; its threads do not block exit
 
     with ThreadPool(count) as pool:
-        shares = pool.map(partial(_share, columns, kind, count), range(count))
+        shares = pool.map(partial(_decide_share, columns, algorithm, count), range(count))
     return [shares[number % count][number // count] for number in range(len(columns.keys))]
 
 
-def _share(columns: ToldColumns, kind: str, count: int, which: int) -> list[Answer]:
+def _decide_share(columns: ToldColumns, algorithm: str, count: int, which: int) -> list[Answer]:
     """Return the results for the objects whose index is `which` modulo `count`."""
     assert native.core is not None
     rows: Any = slice(None) if count == 1 else np.flatnonzero(columns.object % count == which)
-    answers: list[Any] = native.core.decide_directly(
-        kind,
+    results: list[Any] = native.core.decide_directly(
+        algorithm,
         (columns.object if count == 1 else columns.object[rows] // count, len(columns.keys[which::count])),
         columns.deed[rows],
-        (columns.first[rows], columns.second[rows], columns.answer[rows]),
+        (columns.first[rows], columns.second[rows], columns.result[rows]),
         (columns.began[rows], columns.ended[rows], columns.failed[rows]),
         (*columns.lists, columns.values, columns.size),
     )
-    if None in answers:
-        raise Contradiction(f"the {kind} monitor produced an invalid linearization")
+    if None in results:
+        raise Contradiction(f"the {algorithm} monitor produced an invalid linearization")
     if count == 1:
-        return answers
-    return [(None if some is None else rows[some], None if last is None else int(rows[last])) for some, last in answers]
+        return results
+    return [(None if some is None else rows[some], None if last is None else int(rows[last])) for some, last in results]

@@ -11,14 +11,14 @@ import msgspec
 NEVER: Final = 2**32 - 1
 """The completion position of a pending operation."""
 
-UNTOLD: Final = 2**32 - 1
+UNKNOWN: Final = 2**32 - 1
 """The result of a pending operation."""
 
 NULL: Final = 0
 """The code of null, or of the initial value if the model has one."""
 
 
-class Told(Enum):
+class Encoding(Enum):
     """The encoding of an argument or result as integers."""
 
     NOTHING = auto()
@@ -35,7 +35,7 @@ class Told(Enum):
     """The code of a non-null value, with the rank of its priority in `second`."""
     NUMBER = auto()
     """A non-negative integer, passed unchanged."""
-    YES = auto()
+    BOOLEAN = auto()
     """A boolean, as 1 or 0."""
     PAIR = auto()
     """The codes of two values, in `first` and `second`."""
@@ -47,7 +47,7 @@ class Told(Enum):
     """The index of the list of parts that make up a string."""
 
 
-class Deed(NamedTuple):
+class OpKind(NamedTuple):
     """A kind of operation that a monitor supports.
 
     Attributes:
@@ -58,8 +58,8 @@ class Deed(NamedTuple):
     """
 
     number: int
-    argument: Told = Told.NOTHING
-    answer: Told = Told.NOTHING
+    argument: Encoding = Encoding.NOTHING
+    result: Encoding = Encoding.NOTHING
     by_process: bool = False
 
 
@@ -75,17 +75,17 @@ class Operations(msgspec.Struct):
         size: The object's capacity in permits or elements, or 0 if it is unbounded.
     """
 
-    deed: Sequence[int]
+    kind: Sequence[int]
     first: Sequence[int]
     second: Sequence[int]
-    answer: Sequence[int]
+    result: Sequence[int]
     began: Sequence[int]
     ended: Sequence[int]
     lists: Sequence[Sequence[int]] = ()
     size: int = 0
 
     def __len__(self) -> int:
-        return len(self.deed)
+        return len(self.kind)
 
     def is_pending(self, operation: int) -> bool:
         return self.ended[operation] == NEVER

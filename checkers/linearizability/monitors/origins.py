@@ -8,50 +8,53 @@ import numpy as np
 
 from .containers import TAKE
 from .lists import Integers
-from .operations import NULL, Deed, Told
+from .operations import NULL, Encoding, OpKind
 from .telling import ToldColumns
 
 
-def with_origins(columns: ToldColumns, deeds: Iterable[Deed], rows: Integers, core: Iterable[int]) -> list[int]:
+def with_origins(columns: ToldColumns, kinds: Iterable[OpKind], rows: Integers, core: Iterable[int]) -> list[int]:
     """Return the core plus, transitively, one writer from `rows` for each value that it observed."""
-    by_number = {deed.number: deed for deed in deeds}
-    pairs = [number for number, deed in by_number.items() if deed.argument is Told.PAIR]
+    by_number = {kind.number: kind for kind in kinds}
+    pairs = [number for number, kind in by_number.items() if kind.argument is Encoding.PAIR]
     is_pair = np.isin(columns.deed[rows], pairs)
-    is_refused = is_pair & (columns.answer[rows] == -1)
+    is_failed_cas = is_pair & (columns.result[rows] == -1)
     written = np.where(is_pair, columns.second[rows], columns.first[rows])
-    writes = ~is_refused & ((written > 0) | is_pair | np.isin(columns.deed[rows], _silent(by_number.values())))
+    writes = ~is_failed_cas & ((written > 0) | is_pair | np.isin(columns.deed[rows], _write_only(by_number.values())))
     order = np.argsort(written[writes], kind="stable")
     writers, values = rows[writes][order], written[writes][order]
-    kept = dict.fromkeys(core)
-    waiting = list(kept)
+    included = dict.fromkeys(core)
+    waiting = list(included)
     for each in waiting:
-        for value in _found(columns, by_number[int(columns.deed[each])], each):
+        for value in _observed_values(columns, by_number[int(columns.deed[each])], each):
             some = writers[slice(*np.searchsorted(values, (value, value + 1)))]
-            if len(some) and (writer := _nearest(columns, some, each)) not in kept:
-                kept[writer] = None
+            if len(some) and (writer := _nearest(columns, some, each)) not in included:
+                included[writer] = None
                 waiting.append(writer)
-    return list(kept)
+    return list(included)
 
 
 def with_elements(columns: ToldColumns, rows: Integers, core: list[int]) -> list[int]:
     """Return a container's core plus all other operations on its elements and all pending takes."""
-    elements = np.setdiff1d(np.concatenate((columns.first[core], columns.answer[core])), [NULL])
-    is_lost = (columns.ended[rows] < 0) & (columns.deed[rows] == TAKE)
-    return [*core, *rows[is_lost | np.isin(columns.first[rows], elements) | np.isin(columns.answer[rows], elements)]]
+    elements = np.setdiff1d(np.concatenate((columns.first[core], columns.result[core])), [NULL])
+    is_pending_take = (columns.ended[rows] < 0) & (columns.deed[rows] == TAKE)
+    return [
+        *core,
+        *rows[is_pending_take | np.isin(columns.first[rows], elements) | np.isin(columns.result[rows], elements)],
+    ]
 
 
-def _silent(deeds: Iterable[Deed]) -> list[int]:
+def _write_only(kinds: Iterable[OpKind]) -> list[int]:
     """Return the codes of the operation kinds that have no result, and therefore only write."""
-    return [deed.number for deed in deeds if deed.answer is Told.NOTHING]
+    return [kind.number for kind in kinds if kind.result is Encoding.NOTHING]
 
 
-def _found(columns: ToldColumns, deed: Deed, each: int) -> Iterable[int]:
-    answer = int(columns.answer[each])
-    if deed.argument is Told.PAIR:
-        return [] if answer == -1 else [int(columns.first[each])]
-    if not columns.tells[each] or answer < 0:
+def _observed_values(columns: ToldColumns, kind: OpKind, each: int) -> Iterable[int]:
+    result = int(columns.result[each])
+    if kind.argument is Encoding.PAIR:
+        return [] if result == -1 else [int(columns.first[each])]
+    if not columns.tells[each] or result < 0:
         return []
-    return [answer] if answer < columns.values else columns.lists.of(answer - columns.values)
+    return [result] if result < columns.values else columns.lists.of(result - columns.values)
 
 
 def _nearest(columns: ToldColumns, writers: Integers, reader: int) -> int:

@@ -19,26 +19,26 @@ from heapq import heappop, heappush
 from typing import Final, NamedTuple
 
 from .events import events
-from .operations import NEVER, Core, Deed, Linearization, Operations, Told
-from .ranks import Reversed, by_rank
+from .operations import NEVER, Core, Encoding, Linearization, Operations, OpKind
+from .ranks import Inversion, order_by_rank
 
 METHOD: Final = "ordering the state changes"
 RULE: Final = "the capacity must never be exceeded, and no request may be rejected while there is capacity"
 ADDS_UP: Final = True
 TAKE, GIVE, LOOK = range(3)
 DEEDS: Final = {
-    "take": Deed(TAKE, answer=Told.YES),
-    "give": Deed(GIVE, answer=Told.YES),
-    "look": Deed(LOOK, answer=Told.YES),
+    "take": OpKind(TAKE, result=Encoding.BOOLEAN),
+    "give": OpKind(GIVE, result=Encoding.BOOLEAN),
+    "look": OpKind(LOOK, result=Encoding.BOOLEAN),
 }
 
 Known = Callable[[int], bool]
 
 
-class NobodyLeft(NamedTuple):
+class Stuck(NamedTuple):
     """A dead end: when operation `at` completed, it needed an open operation of this kind and none was left."""
 
-    deed: int
+    kind: int
     at: int
 
 
@@ -46,22 +46,22 @@ def decide(operations: Operations) -> Linearization | Core | None:
     found = _Permits(operations, looks=True)
     stuck = found.run(NEVER, lambda _: True)
     if stuck is None:
-        order = by_rank(operations, found.rank)
-        assert not isinstance(order, Reversed), "each took effect while it was open"
+        order = order_by_rank(operations, found.rank)
+        assert not isinstance(order, Inversion), "each operation took effect while it was open"
         return Linearization(order)
     if operations.size > 1:
         stuck = _Permits(operations, looks=False).run(NEVER, lambda _: True)
     return None if stuck is None else _core(operations, stuck)
 
 
-def _core(operations: Operations, stuck: NobodyLeft) -> Core:
+def _core(operations: Operations, stuck: Stuck) -> Core:
     """Return a core: all operations of the missing kind, plus enough of the most recent others."""
     end = operations.ended[stuck.at]
     begun = [each for each in range(len(operations)) if operations.began[each] < end]
     last = 1
 
     def is_known(each: int) -> bool:
-        return operations.deed[each] == stuck.deed or each == stuck.at or each >= len(begun) - last
+        return operations.kind[each] == stuck.kind or each == stuck.at or each >= len(begun) - last
 
     while _Permits(operations, looks=operations.size == 1).run(end, is_known) is None:
         last *= 4
@@ -78,7 +78,7 @@ class _Permits:
         self.past = {0: (0, 0), operations.size: (0, 0)}  # for empty and full: (last position, changes so far)
         self.rank: dict[int, int] = {}
 
-    def run(self, until: int, is_known: Known) -> NobodyLeft | None:
+    def run(self, until: int, is_known: Known) -> Stuck | None:
         """Process the events up to position `until`. Operations that are not `is_known` are treated as pending."""
         for place, each, is_end in events(self.operations):
             if place > until:
@@ -88,24 +88,24 @@ class _Permits:
             elif is_known(each):
                 missing = self.end(each, place)
                 if missing is not None:
-                    return NobodyLeft(missing, each)
+                    return Stuck(missing, each)
         return None
 
     def begin(self, each: int, *, is_known: bool) -> None:
-        deed = self.operations.deed[each]
-        if deed != LOOK and (not is_known or self.operations.answer[each]):
-            heappush(self.waiting[deed], (self.operations.ended[each] if is_known else NEVER, each))
+        kind = self.operations.kind[each]
+        if kind != LOOK and (not is_known or self.operations.result[each]):
+            heappush(self.waiting[kind], (self.operations.ended[each] if is_known else NEVER, each))
 
     def end(self, each: int, place: int) -> int | None:
         """Apply a completing operation and any changes that it needs. Return the missing kind if that fails."""
-        deed, has_changed = self.operations.deed[each], bool(self.operations.answer[each])
-        if deed == LOOK or not has_changed:
-            return self.look(each, self.operations.size if (deed == TAKE) != has_changed else 0, place)
+        kind, has_changed = self.operations.kind[each], bool(self.operations.result[each])
+        if kind == LOOK or not has_changed:
+            return self.look(each, self.operations.size if (kind == TAKE) != has_changed else 0, place)
         if each in self.rank:
             return None
-        is_blocked = self.taken == (self.operations.size if deed == TAKE else 0)
-        missing = self.change(1 - deed, place) if is_blocked else None
-        return self.change(deed, place) if missing is None else missing
+        is_blocked = self.taken == (self.operations.size if kind == TAKE else 0)
+        missing = self.change(1 - kind, place) if is_blocked else None
+        return self.change(kind, place) if missing is None else missing
 
     def look(self, each: int, seen: int, place: int) -> int | None:
         """Place an operation that observed `seen` permits taken, which is all or none."""
@@ -121,13 +121,13 @@ class _Permits:
         self.rank[each] = 2 * changes
         return None
 
-    def change(self, deed: int, place: int) -> int | None:
+    def change(self, kind: int, place: int) -> int | None:
         """Apply the next open operation of this kind. Return the kind if there is none."""
-        if not self.waiting[deed]:
-            return deed
+        if not self.waiting[kind]:
+            return kind
         if self.taken in self.past:
             self.past[self.taken] = place, self.changes
-        self.rank[heappop(self.waiting[deed])[1]] = 2 * self.changes + 1
+        self.rank[heappop(self.waiting[kind])[1]] = 2 * self.changes + 1
         self.changes += 1
-        self.taken += 1 if deed == TAKE else -1
+        self.taken += 1 if kind == TAKE else -1
         return None

@@ -14,59 +14,69 @@ from itertools import groupby
 from typing import Final
 
 from . import containers
-from .containers import ADD, Clash, Contents, Discipline, Element, Free, Nested, Soonest, vain_moments
-from .operations import Core, Deed, Linearization, Operations, Told
-from .queue import DEEDS as OF_QUEUES
+from .containers import (
+    ADD,
+    Conflict,
+    Contents,
+    Discipline,
+    EarliestEnd,
+    Element,
+    FreeMoments,
+    NestedOrder,
+    empty_moments,
+)
+from .operations import Core, Encoding, Linearization, Operations, OpKind
+from .queue import DEEDS as QUEUE_OP_KINDS
 
 METHOD: Final = "the lifetimes and priorities of elements"
-DEEDS: Final = {**OF_QUEUES, "add": Deed(ADD, Told.RANKED)}
+DEEDS: Final = {**QUEUE_OP_KINDS, "add": OpKind(ADD, Encoding.RANKED)}
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    return containers.decide(Discipline(_order, _due, containers.of_one), operations)
+    return containers.decide(Discipline(_order, _deadlines, containers.completing_operations), operations)
 
 
 def _order(contents: Contents) -> list[int]:
-    free, ranks = Free(contents.moments.never), _by_rank(contents)
+    free, ranks = FreeMoments(contents.moments.never), _group_by_rank(contents)
     moments = _free_moments(contents, free, ranks)
-    nested = Nested(contents, vain_moments(contents, free))
+    nested = NestedOrder(contents, empty_moments(contents, free))
     for rank in reversed(ranks):
         marks: list[int] = []
         for element in rank:
-            shows = [(moments[show], show) for show, _ in contents.shows(element)]
-            marks += nested.place(element, [(element.added.first, element.adder), *shows])[1:]
+            observations = [(moments[observer], observer) for observer, _ in contents.observations(element)]
+            marks += nested.place(element, [(element.added.first, element.adder), *observations])[1:]
         for moment in marks:
             nested.mark(moment)
     return nested.order()
 
 
-def _by_rank(contents: Contents) -> list[list[Element]]:
+def _group_by_rank(contents: Contents) -> list[list[Element]]:
     """Return the elements grouped by rank, lowest first."""
-    by_rank = sorted(contents.elements, key=lambda element: element.rank)
-    return [list(same) for _, same in groupby(by_rank, key=lambda element: element.rank)]
+    ranked = sorted(contents.elements, key=lambda element: element.rank)
+    return [list(same) for _, same in groupby(ranked, key=lambda element: element.rank)]
 
 
-def _free_moments(contents: Contents, free: Free, ranks: list[list[Element]]) -> dict[int, int]:
+def _free_moments(contents: Contents, free: FreeMoments, ranks: list[list[Element]]) -> dict[int, int]:
     """Map each observing operation to the first moment in its window when no lower rank is certainly present."""
     moments = {}
     for number, rank in enumerate(ranks):
         for element in rank:
-            for show, window in contents.shows(element):
-                moments[show] = free.next(window.first)
-                if moments[show] > window.last:
-                    raise Clash.covered((each for lower in ranks[:number] for each in lower), show, window)
+            for observer, window in contents.observations(element):
+                moments[observer] = free.next(window.first)
+                if moments[observer] > window.last:
+                    raise Conflict.covered((each for lower in ranks[:number] for each in lower), observer, window)
         for element in rank:
             free.close(element.added.last, element.taken.first)
     return moments
 
 
-def _due(contents: Contents) -> list[int]:
+def _deadlines(contents: Contents) -> list[int]:
     """Return each element's deadline: it must be removed before an element of higher rank is observed."""
-    soonest, due = Soonest(contents), dict[int, int]()
-    for rank in reversed(_by_rank(contents)):
+    earliest_end, due = EarliestEnd(contents), dict[int, int]()
+    for rank in reversed(_group_by_rank(contents)):
         for element in rank:
-            due[element.adder] = soonest.after(element.added.last)
+            due[element.adder] = earliest_end.after(element.added.last)
         for element in rank:
-            for _, window in contents.shows(element):
-                soonest.note(*window)
+            for _, window in contents.observations(element):
+                earliest_end.add(*window)
     return [due[element.adder] for element in contents.elements]

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TypeAlias
 
-from .operations import NEVER, UNTOLD, Core, Linearization, Operations
+from .operations import NEVER, UNKNOWN, Core, Linearization, Operations
 from .telling import ToldColumns
 
 Answer: TypeAlias = tuple[Sequence[int] | None, int | None]
@@ -23,16 +23,20 @@ def decide(columns: ToldColumns, algorithm: ModuleType) -> list[Answer]:
     for row, number in enumerate(columns.object.tolist()):
         rows[number].append(row)
     history = _History(columns)
-    return [_answer(history, mine, algorithm) for mine in rows]
+    return [_decide_object(history, mine, algorithm) for mine in rows]
 
 
-def _answer(history: _History, rows: Sequence[int], algorithm: ModuleType) -> Answer:
-    operations, kept = history.until(None, rows)
+def _decide_object(history: _History, rows: Sequence[int], algorithm: ModuleType) -> Answer:
+    operations, selected = history.until(None, rows)
     found: Linearization | Core | None = algorithm.decide(operations)
     if found is None:
         return None, None
-    told = [kept[each] for each in found.operations]
-    return (told, None) if isinstance(found, Linearization) else _first_impossible(history, rows, algorithm, told)
+    found_rows = [selected[each] for each in found.operations]
+    return (
+        (found_rows, None)
+        if isinstance(found, Linearization)
+        else _first_impossible(history, rows, algorithm, found_rows)
+    )
 
 
 def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleType, core: Sequence[int]) -> Answer:
@@ -49,10 +53,10 @@ def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleT
     while low < high:
         guess = next((each for each in guesses if low <= each < high), None)
         middle = (low + high) // 2 if guess is None else guess
-        operations, kept = history.until(history.ended[ends[middle]], rows)
+        operations, selected = history.until(history.ended[ends[middle]], rows)
         found = algorithm.decide(operations)
         if isinstance(found, Core):
-            core, high = [kept[each] for each in found.operations], middle
+            core, high = [selected[each] for each in found.operations], middle
         elif found is not None or guess is None:
             low = middle + 1
     return core, ends[low]
@@ -60,9 +64,9 @@ def _first_impossible(history: _History, rows: Sequence[int], algorithm: ModuleT
 
 class _History:
     def __init__(self, columns: ToldColumns) -> None:
-        self.deed, self.failed = columns.deed.tolist(), columns.failed.tolist()
-        self.first, self.second, self.answer = (
-            column.tolist() for column in (columns.first, columns.second, columns.answer)
+        self.kind, self.failed = columns.deed.tolist(), columns.failed.tolist()
+        self.first, self.second, self.result = (
+            column.tolist() for column in (columns.first, columns.second, columns.result)
         )
         self.began, self.ended = columns.began.tolist(), columns.ended.tolist()
         self.values, self.lists, self.size = columns.values, columns.lists, columns.size
@@ -73,27 +77,27 @@ class _History:
         def has_ended(row: int) -> bool:
             return self.ended[row] >= 0 and (place is None or self.ended[row] <= place)
 
-        kept = [
+        selected = [
             row
             for row in rows
             if (place is None or self.began[row] <= place) and not (self.failed[row] and has_ended(row))
         ]
         codes = _Codes(self)
-        first = [codes.told(self.first[row]) for row in kept]
-        second = [codes.told(self.second[row]) for row in kept]
-        answer = [codes.told(self.answer[row]) if has_ended(row) else UNTOLD for row in kept]
-        began, ends = [self.began[row] for row in kept], [self.ended[row] for row in kept if has_ended(row)]
+        first = [codes.encode(self.first[row]) for row in selected]
+        second = [codes.encode(self.second[row]) for row in selected]
+        result = [codes.encode(self.result[row]) if has_ended(row) else UNKNOWN for row in selected]
+        began, ends = [self.began[row] for row in selected], [self.ended[row] for row in selected if has_ended(row)]
         known = {at: number for number, at in enumerate(sorted(began + ends), 1)}
         return Operations(
-            [self.deed[row] for row in kept],
+            [self.kind[row] for row in selected],
             first,
             second,
-            answer,
+            result,
             [known[at] for at in began],
-            [known[self.ended[row]] if has_ended(row) else NEVER for row in kept],
+            [known[self.ended[row]] if has_ended(row) else NEVER for row in selected],
             codes.lists,
             self.size,
-        ), kept
+        ), selected
 
 
 class _Codes:
@@ -103,14 +107,14 @@ class _Codes:
         self._history, self._values, self._numbers = history, {0: 0}, dict[int, int]()
         self.lists: list[list[int]] = []
 
-    def told(self, value: int) -> int:
+    def encode(self, value: int) -> int:
         """Return the dense code of a value or list, or the decoded number if `value` is negative."""
         if value < 0:
             return -1 - value
         if value < self._history.values:
             return self._values.setdefault(value, len(self._values))
         if value not in self._numbers:
-            elements = [self.told(each) for each in self._history.lists.of(value - self._history.values)]
+            elements = [self.encode(each) for each in self._history.lists.of(value - self._history.values)]
             self._numbers[value] = len(self.lists)
             self.lists.append(elements)
         return self._numbers[value]

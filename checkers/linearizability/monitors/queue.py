@@ -18,27 +18,27 @@ from .containers import (
     ADD,
     LOOK,
     TAKE,
-    Clash,
+    Conflict,
     Contents,
     Discipline,
+    EarliestEnd,
     Element,
-    Soonest,
-    Vain,
+    EmptyTakes,
     Window,
-    in_both,
+    merge_orders,
 )
-from .operations import Core, Deed, Linearization, Operations, Told
+from .operations import Core, Encoding, Linearization, Operations, OpKind
 
 METHOD: Final = "the order of insertions and removals"
 DEEDS: Final = {
-    "add": Deed(ADD, Told.ELEMENT),
-    "take": Deed(TAKE, answer=Told.VALUE),
-    "look": Deed(LOOK, answer=Told.VALUE),
+    "add": OpKind(ADD, Encoding.ELEMENT),
+    "take": OpKind(TAKE, result=Encoding.VALUE),
+    "look": OpKind(LOOK, result=Encoding.VALUE),
 }
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    return containers.decide(Discipline(_order, _due, containers.of_one), operations)
+    return containers.decide(Discipline(_order, _deadlines, containers.completing_operations), operations)
 
 
 def _order(contents: Contents) -> list[int]:
@@ -46,11 +46,11 @@ def _order(contents: Contents) -> list[int]:
     fronts = [_front(element, holders) for element in contents.elements]
     for element, front in zip(contents.elements, fronts, strict=True):
         if front.first > front.last:
-            raise Clash.between(element, holders[element.seen])
-    row, clash = in_both([[element.added for element in contents.elements], fronts])
-    if clash is not None:
-        raise _clash(contents.elements[clash[0]], contents.elements[clash[1]], holders)
-    return _told(contents, Vain(contents), [contents.elements[each] for each in row])
+            raise Conflict.between(element, holders[element.seen])
+    row, conflict = merge_orders([[element.added for element in contents.elements], fronts])
+    if conflict is not None:
+        raise _conflict(contents.elements[conflict[0]], contents.elements[conflict[1]], holders)
+    return _linearize(contents, EmptyTakes(contents), [contents.elements[each] for each in row])
 
 
 def _holders(contents: Contents) -> dict[int, Element]:
@@ -68,7 +68,7 @@ def _holders(contents: Contents) -> dict[int, Element]:
         if current is not None:
             holders[moment] = current
             if moment in begins:
-                raise Clash.between(current, begins[moment])
+                raise Conflict.between(current, begins[moment])
         current = begins.get(moment, current)
     return holders
 
@@ -85,36 +85,36 @@ def _front(element: Element, holders: dict[int, Element]) -> Window:
     return Window(2 * first, 2 * (holders[shown].seen if shown in holders else shown))
 
 
-def _clash(first: Element, second: Element, holders: dict[int, Element]) -> Clash:
+def _conflict(first: Element, second: Element, holders: dict[int, Element]) -> Conflict:
     """Return the conflict of two elements, including the element at the front when `second` was observed."""
-    return Clash.between(first, second, *([holders[second.seen]] if second.seen in holders else []))
+    return Conflict.between(first, second, *([holders[second.seen]] if second.seen in holders else []))
 
 
-def _told(contents: Contents, vain: Vain, row: list[Element]) -> list[int]:
+def _linearize(contents: Contents, empty_takes: EmptyTakes, row: list[Element]) -> list[int]:
     """Return the linearization in which the elements pass through the queue in the order of `row`."""
     back = front = 0  # the latest step at each end of the queue
-    adds, shows = [], []
-    for element in sorted(row, key=lambda element: vain.part(element.taken.first)):
-        part = vain.part(element.taken.first)
-        back = max(back, vain.step(part, element.added.first))
+    adds, observations = [], []
+    for element in sorted(row, key=lambda element: empty_takes.part(element.taken.first)):
+        part = empty_takes.part(element.taken.first)
+        back = max(back, empty_takes.step(part, element.added.first))
         adds.append((back, element.adder))
-        for show, window in contents.shows(element):
-            front = max(front, vain.step(part, window.first))
-            shows.append((front, show))
-    return vain.row(adds, shows)
+        for observer, window in contents.observations(element):
+            front = max(front, empty_takes.step(part, window.first))
+            observations.append((front, observer))
+    return empty_takes.order(adds, observations)
 
 
-def _due(contents: Contents) -> list[int]:
+def _deadlines(contents: Contents) -> list[int]:
     """Return each element's deadline: before a later element is observed, or any other after it reached the front."""
-    later, others = Soonest(contents), Soonest(contents)
+    later, others = EarliestEnd(contents), EarliestEnd(contents)
     for element in contents.elements:
-        later.note(element.added.first, element.seen)
-        for _, window in contents.shows(element):
-            others.note(*window)
+        later.add(element.added.first, element.seen)
+        for _, window in contents.observations(element):
+            others.add(*window)
     due = []
     for element in contents.elements:
         due.append(later.after(element.added.last))
-        if shows := list(contents.shows(element)):
-            _, last = shows[-1]
+        if observations := list(contents.observations(element)):
+            _, last = observations[-1]
             due[-1] = min(due[-1], others.after(max(last.first, element.seen)))
     return due

@@ -9,14 +9,14 @@ from typing import NamedTuple
 from .operations import Operations
 
 
-class Reversed(NamedTuple):
+class Inversion(NamedTuple):
     """A violation of real-time order: `first` has the higher rank but completed before `second` began."""
 
     first: int
     second: int
 
 
-def by_rank(operations: Operations, rank: Mapping[int, int]) -> list[int] | Reversed:
+def order_by_rank(operations: Operations, rank: Mapping[int, int]) -> list[int] | Inversion:
     """Return the operations by rank, then by invocation, or an inversion. Operations without a rank took no effect."""
     order = sorted(sorted(rank), key=rank.__getitem__)
     latest = -1  # the last-invoked operation of any lower rank
@@ -24,6 +24,6 @@ def by_rank(operations: Operations, rank: Mapping[int, int]) -> list[int] | Reve
         same = list(group)
         first = min(same, key=operations.ended.__getitem__)
         if latest >= 0 and operations.began[latest] > operations.ended[first]:
-            return Reversed(first, latest)
+            return Inversion(first, latest)
         latest = max(latest, same[-1])
     return order

@@ -11,31 +11,31 @@ from __future__ import annotations
 
 from typing import Final
 
-from . import rewrites
-from .cell import CAS, READ, SWAP, WRITE, is_absurd
-from .operations import Core, Deed, Linearization, Operations, Told
-from .refusals import placed
-from .written_once import Impossible, UniqueWrites
+from . import duplicate_writes
+from .failed_cas import insert_failed_cas
+from .operations import Core, Encoding, Linearization, Operations, OpKind
+from .register_ops import CAS, READ, SWAP, WRITE, has_invalid_result
+from .unique_writes import UniqueWrites, WriteConflict
 
 METHOD: Final = "matching reads with writes"
 DEEDS: Final = {
-    "read": Deed(READ, answer=Told.VALUE),
-    "write": Deed(WRITE, Told.VALUE),
-    "clear": Deed(WRITE),
-    "cas": Deed(CAS, Told.PAIR, Told.YES),
-    "swap": Deed(SWAP, Told.VALUE, Told.VALUE),
+    "read": OpKind(READ, result=Encoding.VALUE),
+    "write": OpKind(WRITE, Encoding.VALUE),
+    "clear": OpKind(WRITE),
+    "cas": OpKind(CAS, Encoding.PAIR, Encoding.BOOLEAN),
+    "swap": OpKind(SWAP, Encoding.VALUE, Encoding.VALUE),
 }
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    absurd = next((each for each in range(len(operations)) if is_absurd(operations, each)), None)
-    if absurd is not None:
-        return Core([absurd])
+    invalid = next((each for each in range(len(operations)) if has_invalid_result(operations, each)), None)
+    if invalid is not None:
+        return Core([invalid])
     values = UniqueWrites(operations)
     if not values.are_unique():
-        return rewrites.decide(operations)
+        return duplicate_writes.decide(operations)
     try:
-        order = placed(operations, values.order())
-    except Impossible as problem:
-        return Core(sorted(values.with_refused(set(problem.operations))))
+        order = insert_failed_cas(operations, values.order())
+    except WriteConflict as problem:
+        return Core(sorted(values.with_failed_cas(set(problem.operations))))
     return None if order is None else Linearization(order)

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from . import containers
-from .containers import Contents, Discipline, Element, Free, Nested, Pile, vain_moments
+from .containers import Contents, Discipline, Element, FreeMoments, NestedOrder, Pile, empty_moments
 from .operations import Core, Linearization, Operations
 from .queue import DEEDS, METHOD
 
@@ -22,11 +22,11 @@ __all__ = ["DEEDS", "METHOD", "decide"]
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    return containers.decide(Discipline(_order, _due, _because), operations)
+    return containers.decide(Discipline(_order, _deadlines, _evidence), operations)
 
 
 def _order(contents: Contents) -> list[int]:
-    nested = Nested(contents, vain_moments(contents, Free(contents.moments.never)))
+    nested = NestedOrder(contents, empty_moments(contents, FreeMoments(contents.moments.never)))
     elements = contents.elements
     lasting = [each for each, element in enumerate(elements) if element.added.last < element.taken.first]
     pile = Pile(contents, lasting)
@@ -35,7 +35,7 @@ def _order(contents: Contents) -> list[int]:
             nested.mark(moment)
     for element in elements:
         if element.added.last >= element.taken.first:  # all its operations fit into one moment
-            operations = [element.adder, *(show for show, _ in contents.shows(element))]
+            operations = [element.adder, *(observer for observer, _ in contents.observations(element))]
             nested.place(element, [(element.taken.first, each) for each in operations])
     return nested.order()
 
@@ -48,23 +48,23 @@ def _row(contents: Contents, each: int, pile: Pile) -> list[tuple[int, int]]:
     return [(pile.moments[operation], operation) for operation in row]
 
 
-def _due(contents: Contents) -> list[int]:
+def _deadlines(contents: Contents) -> list[int]:
     """Return each element's latest possible deadline: it must be popped before an element below it is observed."""
-    sights = _Sights(contents)
+    index = _DeadlineIndex(contents)
     return [
-        min(max(moments, default=0) for moments in sights.after(element)) if element.taker is None else 0
+        min(max(moments, default=0) for moments in index.after(element)) if element.taker is None else 0
         for element in contents.elements
     ]
 
 
-def _because(contents: Contents, dues: Sequence[tuple[int, int]]) -> list[int]:
+def _evidence(contents: Contents, dues: Sequence[tuple[int, int]]) -> list[int]:
     """Return the observations that set the deadlines in `dues`, for every moment at which a push can have happened."""
-    sights, ends = _Sights(contents), contents.moments.ends
-    found = (moment for _, each in dues for moments in sights.after(contents.elements[each]) for moment in moments)
+    index, ends = _DeadlineIndex(contents), contents.moments.ends
+    found = (moment for _, each in dues for moments in index.after(contents.elements[each]) for moment in moments)
     return [ends[moment] for moment in found if moment < len(ends)]
 
 
-class _Sights:
+class _DeadlineIndex:
     """For an element pushed at each moment, the deadline set by a pop or peek below it, or by an empty result."""
 
     def __init__(self, contents: Contents) -> None:
@@ -74,19 +74,21 @@ class _Sights:
     def after(self, element: Element) -> Iterator[list[int]]:
         """Yield, for the push and each peek of `element`, the deadline that each moment of its window would imply."""
         yield self._seen[element.added.first : element.added.last + 1]
-        looks = [window for _, window in self._contents.shows(element)]
+        looks = [window for _, window in self._contents.observations(element)]
         for first, last in looks:  # before its last peek, a peek may return the element itself
             moments = range(first, last + 1)
             yield [(self._taken if moment < looks[-1].first else self._seen)[moment] for moment in moments]
 
     def _next(self, *, looks: bool) -> list[int]:
         contents, never = self._contents, self._contents.moments.never
-        sights = [(0, contents.moments.windows[each]) for each in contents.vain]
+        windows = [(0, contents.moments.windows[each]) for each in contents.empty_takes]
         for element in contents.elements:
-            shows = (window for show, window in contents.shows(element) if looks or show == element.taker)
-            sights += [(element.added.last + 1, window) for window in shows]
-        found, free = [never] * never, Free(never)
-        for first, window in sorted(sights, key=lambda sight: sight[1].last):
+            observations = (
+                window for observer, window in contents.observations(element) if looks or observer == element.taker
+            )
+            windows += [(element.added.last + 1, window) for window in observations]
+        found, free = [never] * never, FreeMoments(never)
+        for first, window in sorted(windows, key=lambda entry: entry[1].last):
             for moment in free.taken(first, window.first):
                 found[moment] = window.last
         return found

@@ -15,8 +15,8 @@ from ....histories.history import History
 from ....histories.values import Value
 from ....specs.model import ActsAs, Model, acknowledgements
 from .lists import Integers, Lists, Narrow
-from .operations import Deed, Told
-from .values import Unfit, ValueCodes, unfit
+from .operations import Encoding, OpKind
+from .values import Unfit, ValueCodes, reject
 
 
 class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
@@ -35,7 +35,7 @@ class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
     deed: npt.NDArray[np.uint8]
     first: Narrow
     second: Narrow
-    answer: Narrow
+    result: Narrow
     began: Integers
     ended: Integers
     failed: npt.NDArray[np.bool_]
@@ -47,87 +47,92 @@ class ToldColumns(msgspec.Struct, frozen=True, kw_only=True):
     """Whether each operation returned a result that carries information."""
 
 
-def columns_of(history: History, model: Model[Any], acts: ActsAs, deeds: Mapping[str, Deed]) -> ToldColumns:
+def columns_of(history: History, model: Model[Any], acts: ActsAs, kinds: Mapping[str, OpKind]) -> ToldColumns:
     """Encode a history for a monitor.
 
     Raises:
         NotEncodable: The monitor does not support this history.
     """
-    return _Telling(history, model, acts, deeds).columns()
+    return _Encoder(history, model, acts, kinds).columns()
 
 
-class _Telling:
-    def __init__(self, history: History, model: Model[Any], acts: ActsAs, deeds: Mapping[str, Deed]) -> None:
+class _Encoder:
+    def __init__(self, history: History, model: Model[Any], acts: ActsAs, kinds: Mapping[str, OpKind]) -> None:
         self.events, self.pairing, self.known = history.columns, history.pairing, acknowledgements(model)
         begins, ends = self.pairing.invocation, self.pairing.completion
-        self.kind = np.where(ends == ABSENT, CODES[Kind.INFO], self.events.kind[ends])
-        self.is_ok = self.kind == CODES[Kind.OK]
-        if np.any((self.kind == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
+        self.outcome = np.where(ends == ABSENT, CODES[Kind.INFO], self.events.kind[ends])
+        self.is_ok = self.outcome == CODES[Kind.OK]
+        if np.any((self.outcome == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
             raise Unfit  # a crash bounds when this operation can take effect
         self.action = self.events.action[begins]
         self.argument = self.events.value[begins].astype(np.int32, copy=False)
-        self.result = self.events.value[ends].astype(np.int32, copy=False)
+        self.raw_result = self.events.value[ends].astype(np.int32, copy=False)
         self.values, self.size = ValueCodes(self.events.values, acts.start), acts.size
-        self.deeds = {code: self._deed(code, acts, deeds) for code in np.flatnonzero(np.bincount(self.action)).tolist()}
+        self.kinds = {
+            code: self._op_kind(code, acts, kinds) for code in np.flatnonzero(np.bincount(self.action)).tolist()
+        }
 
-    def _deed(self, action: int, acts: ActsAs, deeds: Mapping[str, Deed]) -> Deed:
-        word = acts.words.get(self.events.actions[action])
-        if word is None:
+    def _op_kind(self, action: int, acts: ActsAs, kinds: Mapping[str, OpKind]) -> OpKind:
+        name = acts.words.get(self.events.actions[action])
+        if name is None:
             raise Unfit
-        return deeds[word]
+        return kinds[name]
 
     def columns(self) -> ToldColumns:
         count = len(self.pairing)
-        first, second, answer = (np.zeros(count, dtype=np.int32) for _ in range(3))
-        number, tells = np.zeros(count, dtype=np.uint8), np.zeros(count, dtype=np.bool_)
-        for action, deed in sorted(self.deeds.items(), key=lambda each: each[1].answer in {Told.LIST, Told.TEXT}):
+        first, second, result = (np.zeros(count, dtype=np.int32) for _ in range(3))
+        number, informative = np.zeros(count, dtype=np.uint8), np.zeros(count, dtype=np.bool_)
+        for action, kind in sorted(
+            self.kinds.items(), key=lambda each: each[1].result in {Encoding.LIST, Encoding.TEXT}
+        ):
             rows = np.flatnonzero(self.action == action)
-            number[rows] = deed.number
-            self._give(deed, rows, first, second)
+            number[rows] = kind.number
+            self._encode_arguments(kind, rows, first, second)
             ok = rows[self.is_ok[rows]]
-            answer[ok] = self._answered(self.events.actions[action], deed, ok)
-            tells[ok] = deed.answer is not Told.NOTHING
-        has_failed = self.kind == CODES[Kind.FAIL]
+            result[ok] = self._encode_results(self.events.actions[action], kind, ok)
+            informative[ok] = kind.result is not Encoding.NOTHING
+        has_failed = self.outcome == CODES[Kind.FAIL]
         keys, place = _objects(self.events.key[self.pairing.invocation], has_failed)
         return ToldColumns(
             object=place,
             keys=keys,
             deed=number,
-            first=self.values.placed(first),
+            first=self.values.rebase_lists(first),
             second=second,
-            answer=self.values.placed(answer),
+            result=self.values.rebase_lists(result),
             began=self.pairing.began.astype(np.int64, copy=False),
             ended=self.pairing.ended.astype(np.int64, copy=False),
             failed=has_failed,
             values=self.values.count,
             lists=self.values.lists,
             size=self.size,
-            tells=tells,
+            tells=informative,
         )
 
-    def _give(self, deed: Deed, rows: Integers, first: Narrow, second: Narrow) -> None:
+    def _encode_arguments(self, kind: OpKind, rows: Integers, first: Narrow, second: Narrow) -> None:
         """Encode the arguments of these rows. Unused columns are never written, so they take no memory."""
         argument = self.argument[rows]
-        if deed.argument is Told.PAIR:
+        if kind.argument is Encoding.PAIR:
             first[rows], second[rows] = self.values.pairs(argument)
-        elif deed.argument is Told.RANKED:
-            first[rows], second[rows] = self.values.told(Told.ELEMENT, argument), self.values.ranks(argument)
-        elif deed.argument is not Told.NOTHING:
-            first[rows] = self.values.told(deed.argument, argument)
-        if deed.by_process:
+        elif kind.argument is Encoding.RANKED:
+            first[rows], second[rows] = self.values.encode(Encoding.ELEMENT, argument), self.values.ranks(argument)
+        elif kind.argument is not Encoding.NOTHING:
+            first[rows] = self.values.encode(kind.argument, argument)
+        if kind.by_process:
             second[rows] = -1 - self.events.process[self.pairing.invocation[rows]]
 
-    def _answered(self, action: str, deed: Deed, rows: Integers) -> Narrow:
+    def _encode_results(self, action: str, kind: OpKind, rows: Integers) -> Narrow:
         """Encode the results of these rows, replacing a bare acknowledgement with the result that it stands for."""
-        result = self.result[rows]
-        is_silent = result == ABSENT
+        raw_result = self.raw_result[rows]
+        is_silent = raw_result == ABSENT
         if action not in self.known:
-            return self.values.told(deed.answer, result) if not is_silent.any() else unfit()
-        is_silent |= result == self.argument[rows]
-        found = np.full(len(rows), _acknowledged(deed.answer, self.known[action]), dtype=np.int32)
+            return self.values.encode(kind.result, raw_result) if not is_silent.any() else reject()
+        is_silent |= raw_result == self.argument[rows]
+        found = np.full(len(rows), _acknowledged(kind.result, self.known[action]), dtype=np.int32)
         if not is_silent.all():
-            how = Told.EMPTY if deed.answer is Told.NOTHING else deed.answer  # only null is a valid result then
-            found[~is_silent] = self.values.told(how, result[~is_silent])
+            # An operation without a result may only return null.
+            encoding = Encoding.EMPTY if kind.result is Encoding.NOTHING else kind.result
+            found[~is_silent] = self.values.encode(encoding, raw_result[~is_silent])
         return found
 
 
@@ -142,10 +147,10 @@ def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, N
     return keys, place
 
 
-def _acknowledged(told: Told, answer: Value) -> int:
-    match told, answer:
-        case Told.NOTHING, None:
+def _acknowledged(encoding: Encoding, result: Value) -> int:
+    match encoding, result:
+        case Encoding.NOTHING, None:
             return 0
-        case Told.YES, bool():
-            return -1 - answer
+        case Encoding.BOOLEAN, bool():
+            return -1 - result
     raise Unfit

@@ -10,14 +10,14 @@ from __future__ import annotations
 from typing import Final
 
 from . import appends, chains
-from .operations import Deed, Told
+from .operations import Encoding, OpKind
 
 METHOD: Final = appends.METHOD
 RULE: Final = "a get must return the last put and all appends since, and all gets must agree on the order"
 ADDS_UP: Final = True
 DEEDS: Final = {
-    "put": Deed(chains.PUT, Told.PART),
-    "append": Deed(chains.APPEND, Told.PART),
-    "get": Deed(chains.GET, answer=Told.TEXT),
+    "put": OpKind(chains.PUT, Encoding.PART),
+    "append": OpKind(chains.APPEND, Encoding.PART),
+    "get": OpKind(chains.GET, result=Encoding.TEXT),
 }
 decide = appends.decide

@@ -7,17 +7,17 @@ from __future__ import annotations
 
 from typing import Final
 
-from .operations import Core, Deed, Linearization, Operations, Told
+from .operations import Core, Encoding, Linearization, Operations, OpKind
 
 METHOD: Final = "the issued ids"
-DEEDS: Final = {"take": Deed(0, answer=Told.VALUE)}
+DEEDS: Final = {"take": OpKind(0, result=Encoding.VALUE)}
 
 
 def decide(operations: Operations) -> Linearization | Core:
-    told = [each for each in range(len(operations)) if not operations.is_pending(each)]
+    completed = [each for each in range(len(operations)) if not operations.is_pending(each)]
     owner: dict[int, int] = {}
-    for each in told:
-        before = owner.setdefault(operations.answer[each], each)
+    for each in completed:
+        before = owner.setdefault(operations.result[each], each)
         if before != each:
             return Core([before, each])
-    return Linearization(told)
+    return Linearization(completed)

@@ -15,16 +15,16 @@ from ....histories.columns import ABSENT, Codes, Table
 from ....histories.values import Value, same
 from ....specs.objects.bag import priority
 from .lists import Integers, Lists, Narrow, joined
-from .operations import Told
+from .operations import Encoding
 from .parts import split_texts
 
 NUMBER_MAX: Final = 2**31
 """The exclusive upper bound on plain numbers. A history with larger ones is left to the search."""
 
-LISTS: Final = 2**30
+LIST_OFFSET: Final = 2**30
 """The provisional offset of list indices, used until the number of value codes is known."""
 
-BATCH: Final = 1 << 12
+BATCH_SIZE: Final = 1 << 12
 """The number of values converted at a time, small enough to stay in the CPU cache."""
 
 NOWHERE: Final = -2
@@ -50,32 +50,32 @@ class ValueCodes:
         self._given: list[Narrow] = []
         self._lists: list[Lists] = []
 
-    def told(self, how: Told, codes: Narrow) -> Narrow:
+    def encode(self, encoding: Encoding, codes: Narrow) -> Narrow:
         """Encode the values that have these codes in the history. ABSENT counts as null.
 
         Raises:
             NotEncodable: A value does not fit the encoding.
         """
-        match how:
-            case Told.NOTHING:
+        match encoding:
+            case Encoding.NOTHING:
                 return np.zeros_like(codes)
-            case Told.EMPTY:
-                return np.zeros_like(codes) if self._is_null(codes).all() else unfit()
-            case Told.VALUE | Told.PART:
+            case Encoding.EMPTY:
+                return np.zeros_like(codes) if self._is_null(codes).all() else reject()
+            case Encoding.VALUE | Encoding.PART:
                 self._given.append(codes)
                 return self._coded(codes)
-            case Told.ELEMENT:
+            case Encoding.ELEMENT:
                 found = self._coded(codes)
-                return found if found.all() else unfit()
-            case Told.ONE:
-                return self._each(codes, lambda distinct: _ones(self._of(distinct)))
-            case Told.NUMBER:
-                return self._each(codes, self._as_numbers)
-            case Told.YES:
-                return self._each(codes, lambda distinct: _yes(self._of(distinct)))
-            case Told.LIST | Told.TEXT:
-                tell = self._elements if how is Told.LIST else self._taken_apart
-                return self._each(codes, lambda distinct: self._listed(tell(distinct)))
+                return found if found.all() else reject()
+            case Encoding.ONE:
+                return self._map_distinct(codes, lambda distinct: _ones(self._of(distinct)))
+            case Encoding.NUMBER:
+                return self._map_distinct(codes, self._as_numbers)
+            case Encoding.BOOLEAN:
+                return self._map_distinct(codes, lambda distinct: _booleans(self._of(distinct)))
+            case Encoding.LIST | Encoding.TEXT:
+                convert = self._elements if encoding is Encoding.LIST else self._split
+                return self._map_distinct(codes, lambda distinct: self._add_lists(convert(distinct)))
         raise Unfit
 
     def pairs(self, codes: Narrow) -> tuple[Narrow, Narrow]:
@@ -97,16 +97,20 @@ class ValueCodes:
         Raises:
             NotEncodable: An element has no priority.
         """
-        return self._each(codes, lambda distinct: _ranks(self._of(distinct)))
+        return self._map_distinct(codes, lambda distinct: _ranks(self._of(distinct)))
 
     @property
     def count(self) -> int:
         """The number of value codes."""
         return 1 + len(self._values if self._table is None else self._table.values)
 
-    def placed(self, told: Narrow) -> Narrow:
+    def rebase_lists(self, encoded: Narrow) -> Narrow:
         """Move list indices from their provisional offset to `count`, in place. Call this after all encoding."""
-        return np.subtract(told, LISTS - self.count, out=told, where=told >= LISTS) if self._lists else told
+        return (
+            np.subtract(encoded, LIST_OFFSET - self.count, out=encoded, where=encoded >= LIST_OFFSET)
+            if self._lists
+            else encoded
+        )
 
     @property
     def lists(self) -> Lists:
@@ -114,14 +118,16 @@ class ValueCodes:
         return joined(self._lists)
 
     def _as_numbers(self, codes: Integers) -> Integers:
-        return np.concatenate([_numbers(self._of(some)) for some in np.array_split(codes, 1 + len(codes) // BATCH)])
+        return np.concatenate(
+            [_numbers(self._of(some)) for some in np.array_split(codes, 1 + len(codes) // BATCH_SIZE)]
+        )
 
-    def _listed(self, lists: Lists) -> Integers:
+    def _add_lists(self, lists: Lists) -> Integers:
         before = sum(each.size for each in self._lists)
         self._lists.append(lists)
-        return np.arange(before, before + lists.size) + LISTS
+        return np.arange(before, before + lists.size) + LIST_OFFSET
 
-    def _taken_apart(self, codes: Integers) -> Lists:
+    def _split(self, codes: Integers) -> Lists:
         """Split these strings into parts. The initial value has no parts."""
         is_start = self._is_null(codes) if self._start is None else codes == self._first
         found = split_texts(self._values, self._added(), codes[~is_start])
@@ -138,7 +144,7 @@ class ValueCodes:
             if found is not None:
                 return Lists(np.add(found[0], 1, out=found[0]), found[1])
         lists = [
-            each if isinstance(each, tuple) else () if each is self._start else unfit() for each in self._of(codes)
+            each if isinstance(each, tuple) else () if each is self._start else reject() for each in self._of(codes)
         ]
         elements = self._coded(self._codes(list(chain.from_iterable(lists))))
         return Lists(elements, np.cumsum([0, *map(len, lists)], dtype=np.int64))
@@ -158,7 +164,7 @@ class ValueCodes:
         is_null = self._is_null(codes)
         if self._start is None:
             return np.where(is_null, 0, codes + 1)
-        return np.where(codes == self._first, 0, codes + 1) if not is_null.any() else unfit()
+        return np.where(codes == self._first, 0, codes + 1) if not is_null.any() else reject()
 
     def _is_null(self, codes: Codes) -> npt.NDArray[np.bool_]:
         found: npt.NDArray[np.bool_] = (codes == ABSENT) | (codes == self._null)
@@ -173,18 +179,18 @@ class ValueCodes:
             self._first = self._table.code(self._start)
         return self._table.codes(values).astype(np.int32)
 
-    def _each(self, codes: Narrow, tell: Callable[[Integers], Integers]) -> Narrow:
+    def _map_distinct(self, codes: Narrow, convert: Callable[[Integers], Integers]) -> Narrow:
         """Map `codes` through `convert`, which receives each distinct code once."""
         is_there = self._among(codes)
         found, distinct = np.zeros(len(is_there), dtype=np.int32), np.flatnonzero(np.roll(is_there, 1)) - 1
-        found[distinct] = tell(distinct)
+        found[distinct] = convert(distinct)
         return found[codes]
 
     def _of(self, codes: Codes) -> list[Value]:
         return [None if code == ABSENT else self._values[code] for code in codes.tolist()]
 
 
-def unfit() -> Any:
+def reject() -> Any:
     """Raise `NotEncodable` from inside an expression."""
     raise Unfit
 
@@ -218,7 +224,7 @@ def _ranks(values: Sequence[Value]) -> Integers:
     return np.array([-1 - rank[each] for each in priorities], dtype=np.int64)
 
 
-def _yes(values: Sequence[Value]) -> Integers:
+def _booleans(values: Sequence[Value]) -> Integers:
     if set(map(type, values)) - {bool}:
         raise Unfit
     return np.array([-2 if value else -1 for value in values], dtype=np.int64)

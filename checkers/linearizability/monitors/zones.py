@@ -30,19 +30,19 @@ class Zone(NamedTuple):
     last_beginning: int = 0
 
     @property
-    def lasts(self) -> bool:
+    def is_forward(self) -> bool:
         """Whether the zone needs a whole interval, not just one moment."""
         return self.first_end < self.last_beginning
 
 
-class ZoneClash(NamedTuple):
+class ZoneConflict(NamedTuple):
     """The indices of two zones that need the same moment. `one` is a forward zone."""
 
     one: int
     other: int
 
 
-AT_ONCE: Final = 64
+MOVE_CANDIDATES_MAX: Final = 64
 """The number of most recently invoked zones that `Timetable.fill` considers for a move."""
 
 
@@ -54,19 +54,21 @@ class Timetable:
 
     def __init__(self, zones: Sequence[Zone]) -> None:
         self._zones, self._moved = zones, set[int]()
-        self._lasting = sorted((zone.first_end, number) for number, zone in enumerate(zones) if zone.lasts)
-        self._brief = sorted((zone.last_beginning, number) for number, zone in enumerate(zones) if not zone.lasts)
-        self._moments = [zone.first_end if zone.lasts else self._spared(zone.last_beginning) for zone in zones]
+        self._forward = sorted((zone.first_end, number) for number, zone in enumerate(zones) if zone.is_forward)
+        self._backward = sorted(
+            (zone.last_beginning, number) for number, zone in enumerate(zones) if not zone.is_forward
+        )
+        self._moments = [zone.first_end if zone.is_forward else self._next_free(zone.last_beginning) for zone in zones]
 
     @property
-    def clash(self) -> ZoneClash | None:
+    def conflict(self) -> ZoneConflict | None:
         """Two zones that cannot be ordered, or None."""
-        for (_, one), (begins, other) in pairwise(self._lasting):
+        for (_, one), (begins, other) in pairwise(self._forward):
             if self._zones[one].last_beginning > begins:
-                return ZoneClash(one, other)
+                return ZoneConflict(one, other)
         for number, (zone, moment) in enumerate(zip(self._zones, self._moments, strict=True)):
             if moment > zone.first_end:
-                return ZoneClash(self._around(zone.last_beginning), number)
+                return ZoneConflict(self._last_forward(zone.last_beginning), number)
         return None
 
     def order(self) -> list[int]:
@@ -77,27 +79,27 @@ class Timetable:
         """Try to move one backward zone into each span, and return whether any moved. A zone moves at most once."""
         has_moved = False
         for began, ended in spans:
-            begun = bisect_left(self._brief, (ended, 0))
-            for beginning, number in reversed(self._brief[max(0, begun - AT_ONCE) : begun]):
-                moment = self._spared(max(beginning, began))
+            begun = bisect_left(self._backward, (ended, 0))
+            for beginning, number in reversed(self._backward[max(0, begun - MOVE_CANDIDATES_MAX) : begun]):
+                moment = self._next_free(max(beginning, began))
                 if number not in self._moved and moment < min(ended, self._zones[number].first_end):
                     self._moments[number], has_moved = moment, True
                     self._moved.add(number)
                     break
         return has_moved
 
-    def _around(self, place: int) -> int:
+    def _last_forward(self, place: int) -> int:
         """Return the last forward zone that starts at or before `place`, or -1."""
-        at = bisect_right(self._lasting, (place, len(self._zones)))
-        return self._lasting[at - 1][1] if at else -1
+        at = bisect_right(self._forward, (place, len(self._zones)))
+        return self._forward[at - 1][1] if at else -1
 
-    def _spared(self, place: int) -> int:
+    def _next_free(self, place: int) -> int:
         """Return the first position from `place` on that is not inside a forward zone."""
-        around = self._around(place)
+        around = self._last_forward(place)
         return place if around < 0 else max(place, self._zones[around].last_beginning)
 
 
-def ordered(zones: Sequence[Zone]) -> list[int] | ZoneClash:
+def order_zones(zones: Sequence[Zone]) -> list[int] | ZoneConflict:
     """Return the zone indices in an order that respects real time, or two zones that conflict."""
     timetable = Timetable(zones)
-    return timetable.clash or timetable.order()
+    return timetable.conflict or timetable.order()

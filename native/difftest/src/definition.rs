@@ -2,21 +2,21 @@
 
 use rustc_hash::FxHashSet;
 
-use crate::monitors::{Operations, NEVER, UNTOLD};
+use crate::monitors::{Operations, NEVER, UNKNOWN};
 use crate::object::{call, Object};
 
 /// The maximum number of operations for which every order is tried.
-pub const FEW: usize = 10;
+pub const EXHAUSTIVE_OPERATIONS_MAX: usize = 10;
 /// The number of configurations after which brute force gives up on a longer history.
-const PATIENCE: usize = 500;
+const CONFIGURATIONS_MAX: usize = 500;
 
 /// Returns whether brute force finds a linearization.
 pub fn has_order<O: Object>(object: &O, operations: &Operations) -> bool {
     assert!(operations.len() <= 64);
-    goes_on(object, operations, 0, &object.start(), &mut FxHashSet::default())
+    can_complete(object, operations, 0, &object.start(), &mut FxHashSet::default())
 }
 
-fn goes_on<O: Object>(
+fn can_complete<O: Object>(
     object: &O,
     operations: &Operations,
     done: u64,
@@ -28,37 +28,39 @@ fn goes_on<O: Object>(
     if next_end == NEVER {
         return true;
     }
-    if !tried.insert((done, state.clone())) || (operations.len() > FEW && tried.len() > PATIENCE) {
+    if !tried.insert((done, state.clone()))
+        || (operations.len() > EXHAUSTIVE_OPERATIONS_MAX && tried.len() > CONFIGURATIONS_MAX)
+    {
         return false;
     }
     left().filter(|&each| operations.began[each] < next_end).any(|each| {
-        answered(object, operations, state, each)
+        successors(object, operations, state, each)
             .filter(|after| !operations.is_pending(each) || after != state) // a pending no-op can be omitted
-            .any(|after| goes_on(object, operations, done | 1 << each, &after, tried))
+            .any(|after| can_complete(object, operations, done | 1 << each, &after, tried))
     })
 }
 
 /// Returns the states that an operation can lead to with its recorded result.
-pub fn answered<O: Object>(
+pub fn successors<O: Object>(
     object: &O,
     operations: &Operations,
     state: &O::State,
     each: usize,
 ) -> impl Iterator<Item = O::State> {
-    let told = operations.answer[each];
+    let recorded = operations.result[each];
     let outcomes = object.outcomes(state, call(operations, each)).into_iter();
-    outcomes.filter(move |&(_, answer)| told == UNTOLD || answer == told).map(|(after, _)| after)
+    outcomes.filter(move |&(_, result)| recorded == UNKNOWN || result == recorded).map(|(after, _)| after)
 }
 
 /// Returns whether `order` contains each completed operation once, respects real time and matches all results.
-pub fn is_explained<O: Object>(object: &O, operations: &Operations, order: &[u32]) -> bool {
+pub fn is_linearization<O: Object>(object: &O, operations: &Operations, order: &[u32]) -> bool {
     let (mut left, mut states, mut latest) = (vec![true; operations.len()], vec![object.start()], 0);
     for each in order.iter().map(|&each| each as usize) {
         if !left.get_mut(each).is_some_and(std::mem::take) || operations.ended[each] < latest {
             return false;
         }
         latest = latest.max(operations.began[each]);
-        states = states.iter().flat_map(|state| answered(object, operations, state, each)).collect();
+        states = states.iter().flat_map(|state| successors(object, operations, state, each)).collect();
         states.sort_unstable();
         states.dedup();
     }
@@ -66,26 +68,26 @@ pub fn is_explained<O: Object>(object: &O, operations: &Operations, order: &[u32
 }
 
 /// Returns the reason why `core` is not a valid refutation, or None if it is one.
-pub fn fault_of_core<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Option<&'static str> {
+pub fn core_error<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Option<&'static str> {
     if !core.is_sorted_by(|one, next| one < next) || core.iter().any(|&each| each as usize >= operations.len()) {
         return Some("the core is not a sorted subset of the history");
     }
     if has_order(object, operations) {
         return Some("the history is linearizable");
     }
-    has_order(object, &where_only_these_are_known(object, operations, core)).then_some("the core is linearizable")
+    has_order(object, &restrict_to_core(object, operations, core)).then_some("the core is linearizable")
 }
 
 /// Returns the history with all operations outside `core` made pending, and the independent ones removed.
-fn where_only_these_are_known<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Operations {
+fn restrict_to_core<O: Object>(object: &O, operations: &Operations, core: &[u32]) -> Operations {
     let left_out = |each: u32| !core.contains(&each);
     let numbers = 0..operations.len() as u32;
-    let (mut part, kept) = (
+    let (mut part, selected) = (
         operations.clone(),
-        numbers.filter(|&each| !left_out(each) || !object.is_apart(operations, each as usize, core)),
+        numbers.filter(|&each| !left_out(each) || !object.is_independent(operations, each as usize, core)),
     );
     for each in (0..operations.len()).filter(|&each| left_out(each as u32)) {
-        (part.answer[each], part.ended[each]) = (UNTOLD, NEVER);
+        (part.result[each], part.ended[each]) = (UNKNOWN, NEVER);
     }
-    part.only(&kept.collect::<Vec<u32>>())
+    part.only(&selected.collect::<Vec<u32>>())
 }

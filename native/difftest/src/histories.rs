@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use crate::definition::FEW;
-use crate::dice::Dice;
-use crate::monitors::{Operations, NEVER, UNTOLD};
+use crate::definition::EXHAUSTIVE_OPERATIONS_MAX;
+use crate::monitors::{Operations, NEVER, UNKNOWN};
 use crate::object::{Call, Object};
+use crate::rng::Rng;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Operation {
     pub call: Call,
     pub began: u32,
     pub ended: u32,
-    pub answer: Option<u32>,
+    pub result: Option<u32>,
 }
 
 /// The size limits of a generated history.
@@ -22,52 +22,57 @@ pub struct Shape {
     operations: (u32, u32),
     clients: u32,
     pending: u32,
-    disturbances: u32,
+    corruptions: u32,
 }
 
 /// Histories for which brute force tries every order.
-pub const SMALL: Shape = Shape { operations: (1, FEW as u32), clients: 5, pending: FEW as u32, disturbances: 4 };
+pub const SMALL: Shape = Shape {
+    operations: (1, EXHAUSTIVE_OPERATIONS_MAX as u32),
+    clients: 5,
+    pending: EXHAUSTIVE_OPERATIONS_MAX as u32,
+    corruptions: 4,
+};
 /// Histories for which brute force may give up.
-pub const LONGER: Shape = Shape { operations: (11, 40), clients: 8, pending: 6, disturbances: 3 };
+pub const LONGER: Shape = Shape { operations: (11, 40), clients: 8, pending: 6, corruptions: 3 };
 /// Long histories without corruption, which are therefore linearizable.
-pub const LONG: Shape = Shape { operations: (41, 400), clients: 12, pending: 4, disturbances: 0 };
+pub const LONG: Shape = Shape { operations: (41, 400), clients: 12, pending: 4, corruptions: 0 };
 /// Uncorrupted histories with about 64 completions, to test the word boundary of bit sets.
 pub const WORD: Shape = Shape { operations: (62, 66), ..LONG };
 
 /// Returns a history, and whether it is uncorrupted.
-pub fn drawn<O: Object>(object: &O, dice: &mut Dice, shape: Shape) -> (Operations, bool) {
-    let (mut operations, disturbances) = (honest(object, dice, shape), dice.below(shape.disturbances + 1));
-    for _ in 0..disturbances {
-        disturb(object, dice, &mut operations);
+pub fn generate<O: Object>(object: &O, rng: &mut Rng, shape: Shape) -> (Operations, bool) {
+    let (mut operations, corruptions) = (correct_run(object, rng, shape), rng.below(shape.corruptions + 1));
+    for _ in 0..corruptions {
+        corrupt(object, rng, &mut operations);
     }
-    (columns(object, operations), disturbances == 0)
+    (columns(object, operations), corruptions == 0)
 }
 
-fn honest<O: Object>(object: &O, dice: &mut Dice, shape: Shape) -> Vec<Operation> {
+fn correct_run<O: Object>(object: &O, rng: &mut Rng, shape: Shape) -> Vec<Operation> {
     let (fewest, most) = shape.operations;
-    let count = (fewest + dice.below(most - fewest + 1).max(dice.below(most - fewest + 1))) as usize;
-    let clients = 1 + dice.below(shape.clients) as usize;
-    let (lost, mut pending) = (dice.pick(&[0, 0, 5, 20, 35]), 0); // percent of operations that never complete
+    let count = (fewest + rng.below(most - fewest + 1).max(rng.below(most - fewest + 1))) as usize;
+    let clients = 1 + rng.below(shape.clients) as usize;
+    let (lost, mut pending) = (rng.pick(&[0, 0, 5, 20, 35]), 0); // percent of operations that never complete
     let (mut state, mut fresh, mut place) = (object.start(), 0, 0);
     let (mut all, mut open): (Vec<Operation>, Vec<usize>) = (vec![], vec![]);
-    let mut waits = 0;
+    let mut retries = 0;
     while all.len() < count || !open.is_empty() {
-        if all.len() < count && open.len() < clients && (open.is_empty() || dice.chance(40)) {
+        if all.len() < count && open.len() < clients && (open.is_empty() || rng.chance(40)) {
             (fresh, place) = (fresh + 1, place + 1);
             open.push(all.len());
-            all.push(Operation { call: object.draw(dice, &state, fresh), began: place, ended: NEVER, answer: None });
+            all.push(Operation { call: object.draw(rng, &state, fresh), began: place, ended: NEVER, result: None });
             continue;
         }
-        let at = dice.below(open.len() as u32) as usize;
+        let at = rng.below(open.len() as u32) as usize;
         let each = &mut all[open[at]];
-        if pending < shape.pending && dice.chance(if each.answer.is_some() { lost } else { lost / 4 }) {
+        if pending < shape.pending && rng.chance(if each.result.is_some() { lost } else { lost / 4 }) {
             pending += 1;
             open.swap_remove(at);
-        } else if each.answer.is_none() {
-            match step(object, dice, &state, each.call) {
-                Some((after, answer)) => (state, each.answer) = (after, Some(answer)),
-                None if waits < 20 => waits += 1,
-                None => (waits, _) = (0, open.swap_remove(at)), // it blocks forever
+        } else if each.result.is_none() {
+            match step(object, rng, &state, each.call) {
+                Some((after, result)) => (state, each.result) = (after, Some(result)),
+                None if retries < 20 => retries += 1,
+                None => (retries, _) = (0, open.swap_remove(at)), // it blocks forever
             }
         } else {
             place += 1;
@@ -79,34 +84,34 @@ fn honest<O: Object>(object: &O, dice: &mut Dice, shape: Shape) -> Vec<Operation
 }
 
 /// Returns a random outcome of a call, or None if the call blocks.
-fn step<O: Object>(object: &O, dice: &mut Dice, state: &O::State, call: Call) -> Option<(O::State, u32)> {
+fn step<O: Object>(object: &O, rng: &mut Rng, state: &O::State, call: Call) -> Option<(O::State, u32)> {
     let outcomes = object.outcomes(state, call);
-    let chosen = dice.below(outcomes.len() as u32) as usize;
-    outcomes.into_iter().nth(chosen).filter(|&(_, answer)| !object.waits(answer))
+    let chosen = rng.below(outcomes.len() as u32) as usize;
+    outcomes.into_iter().nth(chosen).filter(|&(_, result)| !object.blocks(result))
 }
 
 /// Changes one result, swaps the intervals of two operations, or swaps two adjacent events.
-fn disturb<O: Object>(object: &O, dice: &mut Dice, operations: &mut [Operation]) {
-    if dice.chance(25) {
-        let [one, other] = [(); 2].map(|()| dice.below(operations.len() as u32) as usize);
+fn corrupt<O: Object>(object: &O, rng: &mut Rng, operations: &mut [Operation]) {
+    if rng.chance(25) {
+        let [one, other] = [(); 2].map(|()| rng.below(operations.len() as u32) as usize);
         let (first, second) = (operations[one], operations[other]);
-        if first.answer.is_some() && second.answer.is_some() {
-            operations[one] = Operation { call: second.call, answer: second.answer, ..first };
-            operations[other] = Operation { call: first.call, answer: first.answer, ..second };
+        if first.result.is_some() && second.result.is_some() {
+            operations[one] = Operation { call: second.call, result: second.result, ..first };
+            operations[other] = Operation { call: first.call, result: first.result, ..second };
         }
         return;
     }
-    if dice.chance(50) {
-        let at = dice.below(operations.len() as u32) as usize;
-        let (call, other) = (operations[at].call, &operations[dice.below(operations.len() as u32) as usize]);
-        let lie = match dice.below(2) {
-            0 => Some(object.lie(dice, call)),
-            _ => other.answer.filter(|_| other.call.deed == call.deed),
+    if rng.chance(50) {
+        let at = rng.below(operations.len() as u32) as usize;
+        let (call, other) = (operations[at].call, &operations[rng.below(operations.len() as u32) as usize]);
+        let wrong_result = match rng.below(2) {
+            0 => Some(object.wrong_result(rng, call)),
+            _ => other.result.filter(|_| other.call.kind == call.kind),
         };
-        operations[at].answer = lie.or(operations[at].answer);
+        operations[at].result = wrong_result.or(operations[at].result);
         return;
     }
-    let place = 1 + dice.below(2 * operations.len() as u32);
+    let place = 1 + rng.below(2 * operations.len() as u32);
     let swapped = |at: u32| {
         if at == place {
             place + 1
@@ -128,13 +133,19 @@ fn disturb<O: Object>(object: &O, dice: &mut Dice, operations: &mut [Operation])
 pub fn columns<O: Object>(object: &O, mut operations: Vec<Operation>) -> Operations {
     let mut places: Vec<u32> = operations.iter().flat_map(|each| [each.began, each.ended]).collect();
     places.sort_unstable();
-    let place = |at: u32| if at == NEVER { NEVER } else { 1 + places.binary_search(&at).expect("all positions were collected") as u32 };
+    let place = |at: u32| {
+        if at == NEVER {
+            NEVER
+        } else {
+            1 + places.binary_search(&at).expect("all positions were collected") as u32
+        }
+    };
     operations.sort_by_key(|each| each.began);
     Operations {
-        deed: operations.iter().map(|each| each.call.deed).collect(),
+        kind: operations.iter().map(|each| each.call.kind).collect(),
         first: operations.iter().map(|each| each.call.first).collect(),
         second: operations.iter().map(|each| each.call.second).collect(),
-        answer: operations.iter().map(|each| each.answer.filter(|_| each.ended != NEVER).unwrap_or(UNTOLD)).collect(),
+        result: operations.iter().map(|each| each.result.filter(|_| each.ended != NEVER).unwrap_or(UNKNOWN)).collect(),
         began: operations.iter().map(|each| place(each.began)).collect(),
         ended: operations.iter().map(|each| place(each.ended)).collect(),
         lists: Arc::new(object.lists()),
@@ -143,11 +154,11 @@ pub fn columns<O: Object>(object: &O, mut operations: Vec<Operation>) -> Operati
 }
 
 /// Formats one line per operation.
-pub fn shown(operations: &Operations) -> String {
-    let Operations { deed, first, second, answer, began, ended, lists, .. } = operations;
+pub fn describe(operations: &Operations) -> String {
+    let Operations { kind, first, second, result, began, ended, lists, .. } = operations;
     let line = |at: usize| {
-        let end = if ended[at] == NEVER { String::new() } else { format!(" to {}: {}", ended[at], answer[at]) };
-        format!("{at}: kind {} ({}, {}) from {}{end}\n", deed[at], first[at], second[at], began[at])
+        let end = if ended[at] == NEVER { String::new() } else { format!(" to {}: {}", ended[at], result[at]) };
+        format!("{at}: kind {} ({}, {}) from {}{end}\n", kind[at], first[at], second[at], began[at])
     };
     (0..operations.len()).map(line).chain([format!("{lists:?}")]).collect()
 }

@@ -8,9 +8,7 @@
 //! 2 if a property does not exist.
 
 mod definition;
-mod dice;
 mod histories;
-mod laws;
 #[path = "../../src/linearizability/mod.rs"]
 #[allow(dead_code, unused_imports)]
 mod linearizability;
@@ -23,54 +21,58 @@ mod object;
 mod objects;
 #[path = "../../src/parted.rs"]
 mod parted;
+mod properties;
+mod rng;
 
 use std::process::ExitCode;
 
-use laws::Law;
 use monitors::history::Verdict;
+use properties::Property;
 
 #[cfg(feature = "mutants")]
 use mutants::main;
 
 #[cfg(not(feature = "mutants"))]
 fn main() -> ExitCode {
-    let mut asked: Vec<String> = std::env::args().skip(1).collect();
-    let count = asked.first().and_then(|first| first.parse().ok());
+    let mut arguments: Vec<String> = std::env::args().skip(1).collect();
+    let count = arguments.first().and_then(|first| first.parse().ok());
     if count.is_some() {
-        asked.remove(0);
+        arguments.remove(0);
     }
-    let mut laws: Vec<Law> = objects::direct_laws().into_iter().chain(objects::search_laws()).collect();
-    if let Some(unknown) = asked.iter().find(|name| !laws.iter().any(|law| law.is_called(name))) {
+    let mut properties: Vec<Property> =
+        objects::monitor_properties().into_iter().chain(objects::search_properties()).collect();
+    if let Some(unknown) = arguments.iter().find(|name| !properties.iter().any(|property| property.matches(name))) {
         eprintln!("Unknown property '{unknown}'; run with 0 histories to list the names.");
         return ExitCode::from(2);
     }
-    laws.retain(|law| asked.is_empty() || asked.iter().any(|name| law.is_called(name)));
-    let count = |law: &Law| law.cases(count.unwrap_or(1_000_000));
-    let held: Vec<u64> = laws.iter().filter(|law| holds(law, count(law))).map(count).collect();
-    println!("{} of {} properties hold on {} histories", held.len(), laws.len(), held.iter().sum::<u64>());
-    ExitCode::from(u8::from(held.len() < laws.len()))
+    properties.retain(|property| arguments.is_empty() || arguments.iter().any(|name| property.matches(name)));
+    let count = |property: &Property| property.cases(count.unwrap_or(1_000_000));
+    let held: Vec<u64> = properties.iter().filter(|property| holds(property, count(property))).map(count).collect();
+    println!("{} of {} properties hold on {} histories", held.len(), properties.len(), held.iter().sum::<u64>());
+    ExitCode::from(u8::from(held.len() < properties.len()))
 }
 
 /// Tests a property on `count` histories, prints the outcome, and returns whether it holds.
-fn holds(law: &Law, count: u64) -> bool {
-    let (name, mut upheld, mut refuted, mut open) = (&law.name, 0u64, 0u64, 0u64);
+fn holds(property: &Property, count: u64) -> bool {
+    let (name, mut upheld, mut refuted, mut undecided) = (&property.name, 0u64, 0u64, 0u64);
     for seed in 0..count {
-        let case = law.case(seed);
+        let case = property.case(seed);
         let verdicts = case.verdicts();
-        if let Some(fault) = case.fault(&verdicts) {
-            println!("{name}: {fault} (seed {seed})\n{verdicts:?}\n{}", case.shown());
+        if let Some(error) = case.find_error(&verdicts) {
+            println!("{name}: {error} (seed {seed})\n{verdicts:?}\n{}", case.describe());
             return false;
         }
         *match verdicts.iter().find(|verdict| !matches!(verdict, Verdict::Order(_))) {
             None => &mut upheld,
-            Some(Verdict::Open) => &mut open,
+            Some(Verdict::Undecided) => &mut undecided,
             Some(_) => &mut refuted,
         } += 1;
     }
-    println!("{name}: {count} histories agree: {upheld} upheld, {refuted} refuted, {open} undecided");
-    let is_rarely_open = open * 100 <= count.max(1000) * law.open_max; // small samples are too noisy
-    if !is_rarely_open {
-        println!("{name}: more than {} % were undecided", law.open_max);
+    println!("{name}: {count} histories agree: {upheld} upheld, {refuted} refuted, {undecided} undecided");
+    // Samples below 1000 are too noisy for a percentage.
+    let is_mostly_decided = undecided * 100 <= count.max(1000) * property.undecided_percent_max;
+    if !is_mostly_decided {
+        println!("{name}: more than {} % were undecided", property.undecided_percent_max);
     }
-    is_rarely_open
+    is_mostly_decided
 }

@@ -2,19 +2,19 @@
 
 use std::hash::Hash;
 
-use crate::dice::Dice;
 use crate::monitors::{lists::Lists, Operations};
+use crate::rng::Rng;
 
 /// An operation's kind and two operands, as in `Operations`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Call {
-    pub deed: u8,
+    pub kind: u8,
     pub first: u32,
     pub second: u32,
 }
 
 /// The meaning of an encoded operand or result.
-pub enum Told {
+pub enum Encoding {
     Number,
     Value,
     List,
@@ -32,21 +32,21 @@ pub trait Object {
     fn outcomes(&self, state: &Self::State, call: Call) -> Vec<(Self::State, u32)>;
 
     /// Returns whether the call blocks instead of returning this result.
-    fn waits(&self, _answer: u32) -> bool {
+    fn blocks(&self, _answer: u32) -> bool {
         false
     }
 
     /// Draws a client's next call. `fresh` is a value that has not been used yet.
-    fn draw(&self, dice: &mut Dice, state: &Self::State, fresh: u32) -> Call;
+    fn draw(&self, rng: &mut Rng, state: &Self::State, fresh: u32) -> Call;
 
     /// Draws a result that a faulty object might return. The default is a small value.
-    fn lie(&self, dice: &mut Dice, _call: Call) -> u32 {
-        dice.below(6)
+    fn wrong_result(&self, rng: &mut Rng, _call: Call) -> u32 {
+        rng.below(6)
     }
 
     /// Returns the encodings of the two operands and the result.
-    fn tells(&self, _deed: u8) -> [Told; 3] {
-        [Told::Number, Told::Number, Told::Number]
+    fn encodings(&self, _deed: u8) -> [Encoding; 3] {
+        [Encoding::Number, Encoding::Number, Encoding::Number]
     }
 
     /// Returns the lists that results refer to, by code.
@@ -60,16 +60,16 @@ pub trait Object {
     }
 
     /// Returns the percentage of small histories that the monitor may leave undecided.
-    fn open_max(&self) -> u64 {
+    fn undecided_percent_max(&self) -> u64 {
         10
     }
 
     /// Returns whether removing this operation preserves linearizability, so that it cannot invalidate the core.
-    fn is_apart(&self, _operations: &Operations, _each: usize, _core: &[u32]) -> bool {
+    fn is_independent(&self, _operations: &Operations, _each: usize, _core: &[u32]) -> bool {
         false
     }
 }
 
 pub fn call(operations: &Operations, each: usize) -> Call {
-    Call { deed: operations.deed[each], first: operations.first[each], second: operations.second[each] }
+    Call { kind: operations.kind[each], first: operations.first[each], second: operations.second[each] }
 }

@@ -10,19 +10,19 @@ unsafe fn sleep_until(until: i64) -> i32 {
 }
 
 /// Reports a kernel timer to the simulator, because virtual time would run past it.
-unsafe fn confess(is_set: bool) {
+unsafe fn report_kernel_timer(is_set: bool) {
     if is_set {
-        scheduler::aside(|| simulator::rest(simulator::UNGOVERNED));
+        scheduler::uninterposed(|| simulator::idle_until(simulator::KERNEL_TIMER));
     }
 }
 
 replace! {
-    fn clock_gettime(clock: i32, shown: *mut Time) -> i32 { write(shown, read(clock), 1) }
-    fn gettimeofday(shown: *mut Time, zone: Pointer) -> i32 { write(shown, read(0), MICROSECOND) }
-    fn time(shown: *mut i64) -> i64 {
+    fn clock_gettime(clock: i32, reading: *mut Time) -> i32 { write(reading, read(clock), 1) }
+    fn gettimeofday(reading: *mut Time, zone: Pointer) -> i32 { write(reading, read(0), MICROSECOND) }
+    fn time(reading: *mut i64) -> i64 {
         let seconds = read(0) / SECOND;
-        if !shown.is_null() {
-            *shown = seconds;
+        if !reading.is_null() {
+            *reading = seconds;
         }
         seconds
     }
@@ -33,15 +33,15 @@ replace! {
         sleep_until(if is_absolute & 1 == 1 { deadline(when) } else { after(span(when, 1)) })
     }
     fn alarm(seconds: u32) -> u32 {
-        confess(seconds > 0);
+        report_kernel_timer(seconds > 0);
         alarm(seconds)
     }
     fn setitimer(which: i32, new: *const [Time; 2], old: Pointer) -> i32 {
-        confess(new.as_ref().is_some_and(|[_, first]| *first != [0, 0]));
+        report_kernel_timer(new.as_ref().is_some_and(|[_, first]| *first != [0, 0]));
         setitimer(which, new, old)
     }
     fn timerfd_settime(fd: i32, flags: i32, new: *const [Time; 2], old: Pointer) -> i32 {
-        confess(new.as_ref().is_some_and(|[_, first]| *first != [0, 0]));
+        report_kernel_timer(new.as_ref().is_some_and(|[_, first]| *first != [0, 0]));
         timerfd_settime(fd, flags, new, old)
     }
 }

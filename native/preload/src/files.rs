@@ -3,9 +3,9 @@
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 
 use crate::libc::{fail, fcntl, fileno, pthread_self, Pointer, PollFd, EINTR};
-use crate::scheduler::{aside, is_ready, wait, Cause};
+use crate::scheduler::{is_ready, uninterposed, wait, Cause};
 use crate::time::{self, after, span, Time, MICROSECOND, MILLISECOND, NEVER};
-use crate::{luck, simulator};
+use crate::{random, simulator};
 
 const POLLIN: i16 = 1;
 const POLLPRI: i16 = 2;
@@ -17,16 +17,16 @@ const RANDOM_DEVICES: [u64; 2] = [0x108, 0x109];
 
 type FdSet = *mut u64;
 
-/// Waits until a file is ready or `until` passes, then calls `look`. A signal from another thread interrupts the wait.
-unsafe fn when_ready(files: &mut [PollFd], until: i64, look: impl FnOnce() -> i32) -> i32 {
+/// Waits until a file is ready or `until` passes, then calls `call`. A signal from another thread interrupts the wait.
+unsafe fn when_ready(files: &mut [PollFd], until: i64, call: impl FnOnce() -> i32) -> i32 {
     if !is_ready(files) && wait(pthread_self(), files, until) == Cause::Thread {
         return fail(EINTR);
     }
-    aside_with_error(look)
+    uninterposed_with_errno(call)
 }
 
-unsafe fn aside_with_error(call: impl FnOnce() -> i32) -> i32 {
-    match aside(|| (call(), crate::libc::errno())) {
+unsafe fn uninterposed_with_errno(call: impl FnOnce() -> i32) -> i32 {
+    match uninterposed(|| (call(), crate::libc::errno())) {
         (-1, error) => fail(error),
         (count, _) => count,
     }
@@ -55,7 +55,7 @@ unsafe fn filled(file: Pointer) -> Pointer {
 
 unsafe fn is_random(fd: i32) -> bool {
     let is = |file: std::fs::Metadata| file.file_type().is_char_device() && RANDOM_DEVICES.contains(&file.rdev());
-    fd > 2 && aside(|| simulator::borrowed(fd).metadata().is_ok_and(is))
+    fd > 2 && uninterposed(|| simulator::borrowed(fd).metadata().is_ok_and(is))
 }
 
 fn after_ms(milliseconds: i32) -> i64 {
@@ -78,16 +78,16 @@ unsafe fn select_until(count: i32, sets: [FdSet; 3], until: i64) -> i32 {
 
 replace! {
     fn read(fd: i32, into: Pointer, size: usize) -> isize {
-        if is_random(fd) { luck::fill(into.cast(), size) } else { read(readable(fd), into, size) }
+        if is_random(fd) { random::fill(into.cast(), size) } else { read(readable(fd), into, size) }
     }
-    fn __read_chk(fd: i32, into: Pointer, size: usize, room: usize) -> isize { read(fd, into, size.min(room)) }
+    fn __read_chk(fd: i32, into: Pointer, size: usize, capacity: usize) -> isize { read(fd, into, size.min(capacity)) }
     fn readv(fd: i32, parts: Pointer, count: i32) -> isize { readv(readable(fd), parts, count) }
 
     fn getc(file: Pointer) -> i32 { getc(filled(file)) }
     fn fgetc(file: Pointer) -> i32 { fgetc(filled(file)) }
     fn fgets(into: Pointer, size: i32, file: Pointer) -> Pointer { fgets(into, size, filled(file)) }
-    fn __fgets_chk(into: Pointer, room: usize, size: i32, file: Pointer) -> Pointer {
-        __fgets_chk(into, room, size, filled(file))
+    fn __fgets_chk(into: Pointer, capacity: usize, size: i32, file: Pointer) -> Pointer {
+        __fgets_chk(into, capacity, size, filled(file))
     }
     fn getline(into: Pointer, size: Pointer, file: Pointer) -> isize { getline(into, size, filled(file)) }
     fn __getdelim(into: Pointer, size: Pointer, end: i32, file: Pointer) -> isize {
@@ -107,16 +107,16 @@ replace! {
     fn pselect(count: i32, reads: FdSet, writes: FdSet, urgent: FdSet, limit: *const Time, signals: Pointer) -> i32 {
         select_until(count, [reads, writes, urgent], after(span(limit, 1)))
     }
-    fn epoll_wait(fd: i32, events: Pointer, most: i32, ms: i32) -> i32 {
+    fn epoll_wait(fd: i32, events: Pointer, count_max: i32, ms: i32) -> i32 {
         let until = after_ms(ms);
         loop {
-            let ready = when_ready(&mut input(fd), until, || epoll_wait(fd, events, most, 0));
+            let ready = when_ready(&mut input(fd), until, || epoll_wait(fd, events, count_max, 0));
             if ready != 0 || until <= time::now() {
                 return ready;
             }
         }
     }
-    fn epoll_pwait(fd: i32, events: Pointer, most: i32, ms: i32, signals: Pointer) -> i32 {
-        epoll_wait(fd, events, most, ms)
+    fn epoll_pwait(fd: i32, events: Pointer, count_max: i32, ms: i32, signals: Pointer) -> i32 {
+        epoll_wait(fd, events, count_max, ms)
     }
 }

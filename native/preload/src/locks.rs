@@ -3,7 +3,7 @@
 use crate::libc::*;
 use crate::scheduler::{wait, wake, Cause};
 use crate::time::{self, deadline, Time, NEVER};
-use crate::{clock, luck};
+use crate::{clock, random};
 
 const ALL: usize = usize::MAX;
 
@@ -46,8 +46,8 @@ unsafe fn await_change(word: *mut u32, expected: u32, until: i64) -> i64 {
     })
 }
 
-unsafe fn waking(address: Pointer, most: usize) -> Pointer {
-    wake(address as usize, most);
+unsafe fn waking(address: Pointer, count_max: usize) -> Pointer {
+    wake(address as usize, count_max);
     address
 }
 
@@ -86,7 +86,7 @@ replace! {
             (SYS_FUTEX, FUTEX_WAIT) => await_change(a as _, c as u32, time::after(time::span(d as _, 1))),
             (SYS_FUTEX, FUTEX_WAIT_BITSET) => await_change(a as _, c as u32, deadline(d as _)),
             (SYS_FUTEX, FUTEX_WAKE | FUTEX_WAKE_BITSET) => wake(a as usize, c as u32 as usize) as i64,
-            (SYS_GETRANDOM, _) => luck::fill(a as _, b as usize) as i64,
+            (SYS_GETRANDOM, _) => random::fill(a as _, b as usize) as i64,
             (SYS_CLOCK_GETTIME, _) => clock::clock_gettime(a as i32, b as _).into(),
             _ => syscall(number, a, b, c, d, e, f),
         }

@@ -12,7 +12,7 @@ use crate::time::{self, MILLISECOND, NEVER};
 /// The number of yields without blocking after which a program counts as busy-waiting, and a millisecond passes.
 const SPINS_MAX: u32 = 100;
 /// The lower limit that applies while the program keeps busy-waiting.
-const SPINS_AGAIN: u32 = 3;
+const SPINS_REPEAT_MAX: u32 = 3;
 
 #[derive(Clone, Copy, PartialEq, Default)]
 pub enum Cause {
@@ -71,7 +71,7 @@ pub extern "C" fn leave() {
 }
 
 /// Runs `work` with interposition disabled, and preserves `errno`.
-pub unsafe fn aside<T>(work: impl FnOnce() -> T) -> T {
+pub unsafe fn uninterposed<T>(work: impl FnOnce() -> T) -> T {
     let (me, error) = (RUNNING.replace(null_mut()), errno());
     let result = work();
     fail(error);
@@ -81,12 +81,13 @@ pub unsafe fn aside<T>(work: impl FnOnce() -> T) -> T {
 
 /// Returns whether one of the files is ready, without blocking.
 pub unsafe fn is_ready(files: &mut [PollFd]) -> bool {
-    !files.is_empty() && aside(|| original!(poll(*mut PollFd, usize, i32) -> i32)(files.as_mut_ptr(), files.len(), 0)) > 0
+    !files.is_empty()
+        && uninterposed(|| original!(poll(*mut PollFd, usize, i32) -> i32)(files.as_mut_ptr(), files.len(), 0)) > 0
 }
 
 unsafe fn with_queues<T>(work: impl FnOnce(&mut Queues) -> T) -> T {
     let queues = &raw mut QUEUES;
-    aside(|| work(&mut *queues))
+    uninterposed(|| work(&mut *queues))
 }
 
 impl Queues {
@@ -100,7 +101,7 @@ impl Queues {
         });
     }
 
-    unsafe fn look_around(&mut self) {
+    unsafe fn poll_waiters(&mut self) {
         self.release(|waiter| match is_ready(&mut *waiter.files) {
             true => Some(Cause::File),
             false => (waiter.until <= time::now()).then_some(Cause::Time),
@@ -114,12 +115,12 @@ impl Queues {
                 return thread;
             }
             let is_parent = has_running_child();
-            self.look_around();
+            self.poll_waiters();
             if self.ready.is_empty() && is_parent {
                 original!(usleep(u32) -> i32)(500);
             } else if self.ready.is_empty() {
-                self.spins = if self.spins > SPINS_MAX { SPINS_MAX - SPINS_AGAIN } else { 0 };
-                simulator::rest(self.waiting.iter().map(|waiter| waiter.until).min().unwrap_or(NEVER));
+                self.spins = if self.spins > SPINS_MAX { SPINS_MAX - SPINS_REPEAT_MAX } else { 0 };
+                simulator::idle_until(self.waiting.iter().map(|waiter| waiter.until).min().unwrap_or(NEVER));
             }
         }
     }
@@ -133,7 +134,7 @@ unsafe fn has_running_child() -> bool {
 
 unsafe fn futex(thread: *mut Thread, operation: i64, value: i64) {
     let word = &raw const (*thread).turn as i64;
-    aside(|| {
+    uninterposed(|| {
         let syscall = original!(syscall(i64, i64, i64, i64, i64, i64, i64) -> i64);
         syscall(SYS_FUTEX, word, operation | FUTEX_PRIVATE, value, 0, 0, 0)
     });
@@ -184,12 +185,12 @@ pub unsafe fn wait(address: usize, files: &mut [PollFd], mut until: i64) -> Caus
     (*thread).woken.get()
 }
 
-/// Wakes up to `most` threads that wait on `address`, and returns their number.
-pub unsafe fn wake(address: usize, most: usize) -> usize {
+/// Wakes up to `count_max` threads that wait on `address`, and returns their number.
+pub unsafe fn wake(address: usize, count_max: usize) -> usize {
     let mut woken = 0;
     with_queues(|queues| {
         queues.release(|waiter| {
-            (waiter.address == address && woken < most).then(|| {
+            (waiter.address == address && woken < count_max).then(|| {
                 woken += 1;
                 Cause::Thread
             })

@@ -3,20 +3,20 @@
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
 use std::sync::Mutex;
 
-use crate::time::NEVER;
 use crate::libc::{gettid, pthread_atfork, pthread_key_create, pthread_self, pthread_setspecific, tgkill, Pointer};
-use crate::scheduler::{self, aside, Thread};
-use crate::{luck, simulator};
+use crate::scheduler::{self, uninterposed, Thread};
+use crate::time::NEVER;
+use crate::{random, simulator};
 
 type Routine = unsafe extern "C-unwind" fn(Pointer) -> Pointer;
 
 /// The number of passes that libc makes over a thread's destructors. Ours acts in the last pass.
-const ROUNDS: usize = 4;
+const DESTRUCTOR_ROUNDS: usize = 4;
 
 static KEY: AtomicU32 = AtomicU32::new(0);
-static LIVING: Mutex<Vec<usize>> = Mutex::new(Vec::new());
+static LIVE_THREADS: Mutex<Vec<usize>> = Mutex::new(Vec::new());
 /// Threads that have had their last turn but may not have released their stack yet.
-static LEAVING: Mutex<Vec<i32>> = Mutex::new(Vec::new());
+static EXITING_THREADS: Mutex<Vec<i32>> = Mutex::new(Vec::new());
 
 /// Connects to the simulator and gives the calling thread the first turn. Only the first call has an effect.
 pub unsafe extern "C" fn initialize() {
@@ -25,7 +25,7 @@ pub unsafe extern "C" fn initialize() {
         return;
     }
     let Some(seed) = simulator::connect() else { return };
-    luck::seed(seed);
+    random::seed(seed);
     pthread_atfork(0, 0, scheduler::leave);
     pthread_key_create(KEY.as_ptr(), end);
     let me = Box::into_raw(Box::default());
@@ -35,13 +35,13 @@ pub unsafe extern "C" fn initialize() {
 
 unsafe fn enter(me: *mut Thread) {
     scheduler::await_turn(me);
-    pthread_setspecific(KEY.load(Relaxed), ROUNDS as Pointer);
+    pthread_setspecific(KEY.load(Relaxed), DESTRUCTOR_ROUNDS as Pointer);
 }
 
-unsafe extern "C-unwind" fn start(told: Pointer) -> Pointer {
-    let told = told.cast::<(*mut Thread, Routine, Pointer)>();
-    enter((*told).0);
-    let (_, routine, argument) = *Box::from_raw(told);
+unsafe extern "C-unwind" fn start(start_args: Pointer) -> Pointer {
+    let start_args = start_args.cast::<(*mut Thread, Routine, Pointer)>();
+    enter((*start_args).0);
+    let (_, routine, argument) = *Box::from_raw(start_args);
     routine(argument)
 }
 
@@ -49,17 +49,17 @@ unsafe extern "C" fn end(rounds: Pointer) {
     if rounds as usize > 1 {
         pthread_setspecific(KEY.load(Relaxed), (rounds as usize - 1) as Pointer);
     } else if scheduler::has_turn() {
-        LIVING.lock().unwrap().retain(|&id| id != pthread_self());
-        aside(|| LEAVING.lock().unwrap().extend(Some(gettid()).filter(|&id| id != luck::getpid())));
-        scheduler::wake(&raw const LIVING as usize, usize::MAX);
+        LIVE_THREADS.lock().unwrap().retain(|&id| id != pthread_self());
+        uninterposed(|| EXITING_THREADS.lock().unwrap().extend(Some(gettid()).filter(|&id| id != random::getpid())));
+        scheduler::wake(&raw const LIVE_THREADS as usize, usize::MAX);
         scheduler::retire();
     }
 }
 
 /// Waits for exiting threads to disappear, so that the next stack's address does not depend on their timing.
-unsafe fn await_leavers() {
-    for id in LEAVING.lock().unwrap().drain(..) {
-        while tgkill(luck::getpid(), id, 0) == 0 {
+unsafe fn await_exiting_threads() {
+    for id in EXITING_THREADS.lock().unwrap().drain(..) {
+        while tgkill(random::getpid(), id, 0) == 0 {
             original!(usleep(u32) -> i32)(10);
         }
     }
@@ -72,12 +72,12 @@ pub unsafe extern "C" fn pthread_create(id: *mut usize, how: Pointer, routine: R
     if !scheduler::has_turn() {
         return create(id, how, routine, argument);
     }
-    aside(|| {
-        await_leavers();
+    uninterposed(|| {
+        await_exiting_threads();
         let thread: *mut Thread = Box::into_raw(Box::default());
         let error = create(id, how, start, Box::into_raw(Box::new((thread, routine, argument))).cast());
         if error == 0 {
-            LIVING.lock().unwrap().push(*id);
+            LIVE_THREADS.lock().unwrap().push(*id);
             scheduler::admit(thread);
         }
         error
@@ -86,8 +86,8 @@ pub unsafe extern "C" fn pthread_create(id: *mut usize, how: Pointer, routine: R
 
 replace! {
     fn pthread_join(id: usize, result: Pointer) -> i32 {
-        while id != pthread_self() && LIVING.lock().unwrap().contains(&id) {
-            scheduler::wait(&raw const LIVING as usize, &mut [], NEVER);
+        while id != pthread_self() && LIVE_THREADS.lock().unwrap().contains(&id) {
+            scheduler::wait(&raw const LIVE_THREADS as usize, &mut [], NEVER);
         }
         pthread_join(id, result)
     }

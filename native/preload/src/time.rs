@@ -46,8 +46,8 @@ pub unsafe fn deadline(time: *const Time) -> i64 {
     let ahead = WALL_AHEAD.load(Relaxed);
     match span(time, 1) {
         NEVER => NEVER,
-        shown if shown > ahead / 2 => shown - ahead,
-        shown => shown - UPTIME,
+        reading if reading > ahead / 2 => reading - ahead,
+        reading => reading - UPTIME,
     }
 }
 

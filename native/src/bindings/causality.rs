@@ -34,7 +34,7 @@ impl Precedence {
     /// Writes the vector clock of each row, including the row itself, into an array of zeros.
     fn clocks(&self, py: Python<'_>, lanes: Lanes<'_>, mut clocks: PyReadwriteArray2<'_, i32>) -> PyResult<()> {
         let (chains, clocks) = (chains(&lanes)?, clocks.as_slice_mut()?);
-        check(chains.spots.len() == self.0.rows() && clocks.len() == chains.spots.len() * chains.count)?;
+        check(chains.positions.len() == self.0.rows() && clocks.len() == chains.positions.len() * chains.count)?;
         py.detach(|| self.0.clocks(&chains, clocks));
         Ok(())
     }
@@ -52,8 +52,8 @@ pub fn causal_conflicts<'py>(
     clocks: Clocks<'py>,
 ) -> PyResult<(Bound<'py, PyArray1<i64>>, Bound<'py, PyArray1<i64>>)> {
     let (chains, clocks) = (chains(&lanes)?, clocks.as_slice()?);
-    let rows = chains.spots.len() as i64;
-    check(clocks.len() == chains.spots.len() * chains.count)?;
+    let rows = chains.positions.len() as i64;
+    check(clocks.len() == chains.positions.len() * chains.count)?;
     let (reads, writes) = (table::<3>(&reads)?, table::<2>(&writes)?);
     let (is_row, is_key) = (|row: i64| (0..rows).contains(&row), |key: i64| (0..keys as i64).contains(&key));
     check(reads.iter().all(|&[row, key, source]| is_row(row) && is_key(key) && (source == -1 || is_row(source))))?;

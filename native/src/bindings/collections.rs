@@ -36,13 +36,13 @@ pub fn element_codes<'py>(
     elements(py, values, added, answers.as_slice()?, |place| added[place as usize] as i32)
 }
 
-fn elements<'py, Told: Element>(
+fn elements<'py, Output: Element>(
     py: Python<'py>,
     values: &Bound<'py, PyTuple>,
     added: &[i64],
     answers: &[i64],
-    tell: impl Fn(u32) -> Told,
-) -> PyResult<Option<Lists<'py, Told>>> {
+    convert: impl Fn(u32) -> Output,
+) -> PyResult<Option<Lists<'py, Output>>> {
     check(are_below(values.len(), added) && are_below(values.len(), answers))?;
     let empty = PyTuple::empty(py);
     let value = |&number: &i64| values.get_borrowed_item(number as usize).expect("numbers are below the count");
@@ -52,7 +52,7 @@ fn elements<'py, Told: Element>(
     };
     let Some(answers) = answers.iter().map(value).map(tuple).collect::<Option<Vec<_>>>() else { return Ok(None) };
     let answers = answers.iter().map(|answer| integers(answer.iter_borrowed()));
-    let found = places(integers(added.iter().map(value)), answers, tell);
+    let found = places(integers(added.iter().map(value)), answers, convert);
     Ok(found.map(|(places, starts)| (places.into_pyarray(py), starts.into_pyarray(py))))
 }
 

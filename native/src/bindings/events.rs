@@ -6,8 +6,8 @@ use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::PyBytes;
 
-use crate::events::texts::{self, halves, List, BATCH};
-use crate::events::turns::in_turn;
+use crate::events::pairing::pair_events;
+use crate::events::texts::{self, split_pair, List, BATCH_SIZE};
 use crate::events::{Columns, Notation, Reader};
 
 type Bytes<'py> = Bound<'py, PyBytes>;
@@ -51,7 +51,7 @@ impl Texts {
 
     /// Classifies each value: 1 for a boolean, 2 for a pair, 3 for a pair that ends in null, and 0 otherwise.
     fn shapes<'py>(&self, py: Python<'py>) -> Bound<'py, PyArray1<i8>> {
-        let shape = |text| match halves(text) {
+        let shape = |text| match split_pair(text) {
             Some((_, second)) => 2 + i8::from(second == b"null"),
             None => i8::from(matches!(text, b"true" | b"false")),
         };
@@ -63,10 +63,10 @@ impl Texts {
         let (mut codes, mut batch) = (Vec::with_capacity(2 * (end - begin)), List::default());
         for code in begin..end {
             let text = self.0.list.get(code);
-            let (key, value) = halves(text).unwrap_or((b"", text));
+            let (key, value) = split_pair(text).unwrap_or((b"", text));
             batch.push(if key == b"null" { b"" } else { key });
             batch.push(value);
-            if batch.count() >= BATCH || code + 1 == end {
+            if batch.count() >= BATCH_SIZE || code + 1 == end {
                 codes.extend(self.0.drain(&mut batch));
             }
         }
@@ -82,7 +82,7 @@ pub fn pair_in_turn<'py>(
     clients: PyReadonlyArray1<'py, bool>,
 ) -> Option<[Bound<'py, PyArray1<i64>>; 2]> {
     let events = process.as_array().into_iter().zip(kind.as_array()).map(|(&who, &what)| (who as usize, what as u8));
-    Some(in_turn(events, &clients.as_array().to_vec())?.map(|rows| rows.into_pyarray(kind.py())))
+    Some(pair_events(events, &clients.as_array().to_vec())?.map(|rows| rows.into_pyarray(kind.py())))
 }
 
 /// The bytes and lines read, the arrays of `Columns` in order, the rows with errors, and those errors.

@@ -7,12 +7,14 @@ use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
 use super::Integers;
-use crate::linearizability::{search, search_all, Cells, Deed, Form, Found, Memo, Shard, Shifts, Sums, Table};
+use crate::linearizability::{
+    search, search_all, Cells, Memo, OpKind, OpSignature, SearchResult, Shard, Shifts, Sums, Table,
+};
 
 /// A subhistory's signatures, invocations and completions, and its step limit.
 pub type Columns<'py> = (Integers<'py>, Integers<'py>, Integers<'py>, u64);
 /// The fields of `SearchResult`: order, steps, stuck, decided and ends.
-type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, u64, Option<u32>, bool, Vec<u32>);
+type ResultTuple<'py> = (Option<Bound<'py, PyArray1<u32>>>, u64, Option<u32>, bool, Vec<u32>);
 
 /// Searches each subhistory of a register or key-value map in parallel, without holding the GIL.
 ///
@@ -28,13 +30,13 @@ pub fn search_cells<'py>(
     forms: Vec<(u8, u32, u32, u32, bool)>,
     cell: (u32, u32),
     texts: Vec<Option<String>>,
-) -> PyResult<Vec<Answer<'py>>> {
+) -> PyResult<Vec<ResultTuple<'py>>> {
     let shards: Vec<Shard> = shards.iter().map(shard).collect();
-    let forms = forms.into_iter().map(form).collect::<PyResult<Vec<_>>>()?;
+    let forms = forms.into_iter().map(signature).collect::<PyResult<Vec<_>>>()?;
     let table = Arc::new(Table::new(forms, cell.1, texts));
     let interrupted = || Python::attach(|py| py.check_signals());
     let found = py.detach(|| search_all(&shards, &pure, cell.0, || Cells::new(table.clone()), interrupted))?;
-    Ok(found.into_iter().map(|each| answer(py, each)).collect())
+    Ok(found.into_iter().map(|each| to_python(py, each)).collect())
 }
 
 /// Searches each subhistory of an object made of `count` sums in parallel. See `Shifts` for `forms`.
@@ -45,11 +47,11 @@ pub fn search_sums<'py>(
     pure: Vec<bool>,
     forms: Vec<Shifts>,
     count: usize,
-) -> PyResult<Vec<Answer<'py>>> {
+) -> PyResult<Vec<ResultTuple<'py>>> {
     let shards: Vec<Shard> = shards.iter().map(shard).collect();
     let interrupted = || Python::attach(|py| py.check_signals());
     let found = py.detach(|| search_all(&shards, &pure, 0, || Sums::new(&forms, count), interrupted))?;
-    Ok(found.into_iter().map(|each| answer(py, each)).collect())
+    Ok(found.into_iter().map(|each| to_python(py, each)).collect())
 }
 
 /// Searches each subhistory with a Python model, from any state in `starts`. `step` returns the successor states, and
@@ -61,34 +63,34 @@ pub fn search_model<'py>(
     pure: Vec<bool>,
     starts: Vec<u32>,
     step: Py<PyAny>,
-) -> PyResult<Vec<Answer<'py>>> {
+) -> PyResult<Vec<ResultTuple<'py>>> {
     let shards: Vec<Shard> = shards.iter().map(shard).collect();
     let mut model =
-        Memo::new(|state, form| Python::attach(|py| step.call1(py, (state, form))?.extract::<Vec<u32>>(py)));
+        Memo::new(|state, signature| Python::attach(|py| step.call1(py, (state, signature))?.extract::<Vec<u32>>(py)));
     let mut interrupted = || Python::attach(|py| py.check_signals());
     let mut found_in = |shard| search(shard, &pure, &mut model, &starts, &mut interrupted);
-    let found: PyResult<Vec<Found>> = py.detach(|| shards.iter().map(&mut found_in).collect());
-    Ok(found?.into_iter().map(|each| answer(py, each)).collect())
+    let found: PyResult<Vec<SearchResult>> = py.detach(|| shards.iter().map(&mut found_in).collect());
+    Ok(found?.into_iter().map(|each| to_python(py, each)).collect())
 }
 
-pub fn shard((form, began, ended, steps_max): &Columns) -> Shard {
-    let form = form.as_array().iter().map(|&code| code as u32).collect();
-    Shard { form, began: began.as_array().to_vec(), ended: ended.as_array().to_vec(), steps_max: *steps_max }
+pub fn shard((signature, began, ended, steps_max): &Columns) -> Shard {
+    let signature = signature.as_array().iter().map(|&code| code as u32).collect();
+    Shard { form: signature, began: began.as_array().to_vec(), ended: ended.as_array().to_vec(), steps_max: *steps_max }
 }
 
-fn form((deed, first, second, answer, optional): (u8, u32, u32, u32, bool)) -> PyResult<Form> {
-    let deed = match deed {
-        0 => Deed::Read,
-        1 => Deed::Write { value: first },
-        2 => Deed::Cas { old: first, new: second },
-        3 => Deed::Append { value: first },
-        4 => Deed::Impossible,
-        _ => return Err(PyValueError::new_err(format!("unknown register operation {deed}"))),
+fn signature((kind, first, second, result, optional): (u8, u32, u32, u32, bool)) -> PyResult<OpSignature> {
+    let kind = match kind {
+        0 => OpKind::Read,
+        1 => OpKind::Write { value: first },
+        2 => OpKind::Cas { old: first, new: second },
+        3 => OpKind::Append { value: first },
+        4 => OpKind::Impossible,
+        _ => return Err(PyValueError::new_err(format!("unknown register operation {kind}"))),
     };
-    Ok(Form { deed, answer, optional })
+    Ok(OpSignature { kind, result, optional })
 }
 
-fn answer(py: Python<'_>, found: Found) -> Answer<'_> {
+fn to_python(py: Python<'_>, found: SearchResult) -> ResultTuple<'_> {
     let order = found.order.map(|order| order.into_pyarray(py));
     (order, found.steps, found.stuck, found.decided, found.ends)
 }

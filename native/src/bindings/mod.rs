@@ -4,7 +4,7 @@ use numpy::{PyArray1, PyReadonlyArray1, PyReadonlyArray2, PyUntypedArrayMethods}
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
-use crate::clocks::{Chains, Spot};
+use crate::clocks::{Chains, Position};
 
 pub mod beam;
 pub mod causality;
@@ -34,8 +34,8 @@ fn chains((chain, place, count): &Lanes) -> PyResult<Chains> {
     let (chain, place) = (chain.as_slice()?, place.as_slice()?);
     check(chain.len() == place.len() && *count < u32::MAX as usize)?;
     check(are_below(*count, chain) && are_below(place.len().min(i32::MAX as usize), place))?;
-    let spot = |(&chain, &place): (&i64, &i64)| Spot { chain: chain as u32, place: place as i32 };
-    Ok(Chains { spots: chain.iter().zip(place).map(spot).collect(), count: *count })
+    let position = |(&chain, &place): (&i64, &i64)| Position { chain: chain as u32, place: place as i32 };
+    Ok(Chains { positions: chain.iter().zip(place).map(position).collect(), count: *count })
 }
 
 fn are_below(limit: usize, numbers: &[impl Copy + Into<i64>]) -> bool {

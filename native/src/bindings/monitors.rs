@@ -9,11 +9,11 @@ use crate::monitors::history::{decide, History, Verdict};
 use crate::monitors::ALGORITHMS;
 
 /// The encoded first arguments, second arguments and results; see `monitors::history`.
-type Told<'py> = (Narrow<'py>, Narrow<'py>, Narrow<'py>);
+type EncodedColumns<'py> = (Narrow<'py>, Narrow<'py>, Narrow<'py>);
 /// The invocation positions, the completion positions, and whether each operation failed.
 type Spans<'py> = (Integers<'py>, Integers<'py>, PyReadonlyArray1<'py, bool>);
 /// The rows of an order or core, and the row whose completion is the first impossible event.
-type Answer<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
+type MonitorResult<'py> = (Option<Bound<'py, PyArray1<u32>>>, Option<u32>);
 
 /// Runs a monitor on each object without holding the GIL.
 ///
@@ -25,21 +25,21 @@ pub fn decide_directly<'py>(
     algorithm: &str,
     objects: (Narrow<'py>, usize),
     deed: PyReadonlyArray1<'py, u8>,
-    told: Told<'py>,
+    told: EncodedColumns<'py>,
     spans: Spans<'py>,
     lists: (Narrow<'py>, Integers<'py>, usize, u32),
-) -> PyResult<Vec<Option<Answer<'py>>>> {
+) -> PyResult<Vec<Option<MonitorResult<'py>>>> {
     let known = ALGORITHMS.iter().find(|(name, _)| *name == algorithm);
     let (_, algorithm) = known.ok_or_else(|| PyKeyError::new_err(algorithm.to_owned()))?;
-    let ((object, objects), (first, second, answer)) = (&objects, &told);
+    let ((object, objects), (first, second, result)) = (&objects, &told);
     let ((began, ended, failed), (elements, starts, values, size)) = (&spans, &lists);
     let (objects, values, size) = (*objects, *values, *size);
     let history = History {
         object: object.as_slice()?,
-        deed: deed.as_slice()?,
+        kind: deed.as_slice()?,
         first: first.as_slice()?,
         second: second.as_slice()?,
-        answer: answer.as_slice()?,
+        result: result.as_slice()?,
         began: began.as_slice()?,
         ended: ended.as_slice()?,
         failed: failed.as_slice()?,
@@ -48,24 +48,24 @@ pub fn decide_directly<'py>(
         size,
     };
     let count = history.object.len();
-    let columns = [history.first, history.second, history.answer];
+    let columns = [history.first, history.second, history.result];
     check(columns.iter().all(|column| column.len() == count))?;
-    check([history.deed.len(), history.began.len(), history.ended.len(), history.failed.len()] == [count; 4])?;
+    check([history.kind.len(), history.began.len(), history.ended.len(), history.failed.len()] == [count; 4])?;
     check(count < u32::MAX as usize / 2 && are_below(objects, history.object))?;
     let (elements, starts) = history.lists;
     check(starts.first() == Some(&0) && starts.last() == Some(&(elements.len() as i64)) && starts.is_sorted())?;
     let most = (values + starts.len() - 1) as i64;
-    check(values > 0 && columns.iter().all(|column| column.iter().all(|&told| i64::from(told) < most)))?;
+    check(values > 0 && columns.iter().all(|column| column.iter().all(|&code| i64::from(code) < most)))?;
     check(are_below(values, elements) && history.began.is_sorted())?;
     let found = py.detach(|| decide(&history, objects, *algorithm));
-    Ok(found.into_iter().map(|verdict| answered(py, verdict)).collect())
+    Ok(found.into_iter().map(|verdict| to_python(py, verdict)).collect())
 }
 
-fn answered(py: Python<'_>, verdict: Verdict) -> Option<Answer<'_>> {
+fn to_python(py: Python<'_>, verdict: Verdict) -> Option<MonitorResult<'_>> {
     match verdict {
         Verdict::Order(order) => Some((Some(order.into_pyarray(py)), None)),
         Verdict::Refuted { event, core } => Some((Some(core.into_pyarray(py)), Some(event))),
-        Verdict::Open => Some((None, None)),
-        Verdict::Wrong => None,
+        Verdict::Undecided => Some((None, None)),
+        Verdict::InvalidOrder => None,
     }
 }

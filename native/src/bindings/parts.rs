@@ -18,7 +18,7 @@ pub fn split_texts<'py>(
     let (parts, texts) = (parts.as_slice()?, texts.as_slice()?);
     check(are_below(values.len(), parts) && are_below(values.len(), texts))?;
     let (Some(known), Some(shown)) = (strings(values, parts), strings(values, texts)) else { return Ok(None) };
-    let (known, shown) = (told(&known)?, told(&shown)?);
+    let (known, shown) = (as_strs(&known)?, as_strs(&shown)?);
     let narrow = |&number: &i64| number as i32;
     let found = split(known.into_iter().zip(parts.iter().map(narrow)), shown.into_iter().zip(texts.iter().map(narrow)));
     Ok(found.map(|(elements, starts)| (elements.into_pyarray(py), starts.into_pyarray(py))))
@@ -29,6 +29,6 @@ fn strings<'a, 'py>(values: &'a Bound<'py, PyTuple>, numbers: &[i64]) -> Option<
     numbers.iter().map(|number| value(number).cast().ok()).collect()
 }
 
-fn told<'a>(strings: &'a [Borrowed<'_, '_, PyString>]) -> PyResult<Vec<&'a str>> {
+fn as_strs<'a>(strings: &'a [Borrowed<'_, '_, PyString>]) -> PyResult<Vec<&'a str>> {
     strings.iter().map(|each| each.to_str()).collect()
 }

@@ -8,7 +8,7 @@ use crate::views::{search, Layout, Reader};
 use crate::writers::Writers;
 
 /// The derived edges (three numbers each), and the edge that closes a cycle, if any.
-type Answer<'py> = (Bound<'py, PyArray1<i64>>, Option<[i64; 3]>);
+type ViewResult<'py> = (Bound<'py, PyArray1<i64>>, Option<[i64; 3]>);
 
 /// Saturates each reader's view, and stops after the first that has a conflict.
 ///
@@ -27,9 +27,9 @@ pub fn causal_views<'py>(
     writes: PyReadonlyArray2<'py, i64>,
     keys: usize,
     readers: (Integers<'py>, Integers<'py>, Integers<'py>),
-) -> PyResult<Vec<Answer<'py>>> {
+) -> PyResult<Vec<ViewResult<'py>>> {
     let (chains, previous) = (chains(&lanes)?, previous.as_slice()?);
-    let rows = chains.spots.len();
+    let rows = chains.positions.len();
     let is_row_or_none = |row: i64| row == -1 || (0..rows as i64).contains(&row);
     let is_key = |key: i64| (0..keys as i64).contains(&key);
     check(previous.len() == rows && previous.iter().all(|&row| is_row_or_none(row)))?;
@@ -50,8 +50,8 @@ pub fn causal_views<'py>(
         let layout = Layout { clocks, chains, previous, reads, first_read, writers };
         search(&layout, rows_of_readers.zip(about).map(|(rows, &key)| Reader { rows, key }))
     });
-    let told = |view: crate::views::View| (view.pairs.into_flattened().into_pyarray(py), view.clash);
-    Ok(found.into_iter().map(told).collect())
+    let to_python = |view: crate::views::View| (view.edges.into_flattened().into_pyarray(py), view.conflict);
+    Ok(found.into_iter().map(to_python).collect())
 }
 
 /// Returns whether `first` holds ascending offsets from 0 to `count`.

@@ -40,11 +40,11 @@ pub(super) fn read(message: &[u8], event: &mut Event) -> Option<()> {
         event.set(field, |json| take_value(&mut rest, 0, json))?;
     }
     rest = after_gap(rest)?;
-    let is_unanswered = is_numbered && matches!(event.get(Field::Type)?, b"\"fail\"" | b"\"info\"");
+    let is_fail_or_info = is_numbered && matches!(event.get(Field::Type)?, b"\"fail\"" | b"\"info\"");
     let mut whole = |field, mut text: &[u8]| {
         event.set(field, |json| take_value(&mut text, DEPTH_MAX, json).filter(|()| text.is_empty()))
     };
-    match (rest.iter().position(|&byte| byte == b'\t'), is_unanswered && rest.starts_with(b":")) {
+    match (rest.iter().position(|&byte| byte == b'\t'), is_fail_or_info && rest.starts_with(b":")) {
         (None, false) => whole(Field::Value, rest),
         (None, true) => whole(Field::Error, rest),
         (Some(tab), false) => whole(Field::Value, &rest[..tab]).and_then(|()| whole(Field::Error, &rest[tab + 1..])),

@@ -8,11 +8,11 @@ use std::ops::Range;
 
 mod json;
 mod log;
+pub mod pairing;
 pub mod texts;
-pub mod turns;
 
 use crate::edn;
-use texts::{List, Texts, BATCH};
+use texts::{List, Texts, BATCH_SIZE};
 
 pub const ABSENT: i32 = -1;
 const NO_TIME: i64 = i64::MIN;
@@ -156,7 +156,7 @@ impl Reader<'_> {
                 break;
             }
             (begin, number) = (end + 1, number + 1);
-            if self.waiting.count() >= BATCH {
+            if self.waiting.count() >= BATCH_SIZE {
                 self.code_waiting();
             }
         }
@@ -181,7 +181,7 @@ impl Reader<'_> {
             Notation::JsonItem => json::read(line.strip_suffix(b",")?, event, &self.tables[VALUES].maps)?,
             Notation::Edn => event.read_edn(line)?,
             Notation::Log => match log::message(line)? {
-                log::Message::Event(told) => log::read(told, event)?,
+                log::Message::Event(message) => log::read(message, event)?,
                 log::Message::Other => return Some(()),
             },
         }

@@ -8,9 +8,9 @@ use rustc_hash::FxHasher;
 use super::ABSENT;
 
 /// The number of texts looked up in one batch.
-pub const BATCH: usize = 256;
+pub const BATCH_SIZE: usize = 256;
 /// The largest number of slots that still fits into the CPU cache.
-const CACHED: usize = 1 << 14;
+const CACHED_SLOTS_MAX: usize = 1 << 14;
 
 /// Byte strings in one flat buffer.
 pub struct List {
@@ -74,7 +74,7 @@ impl Texts {
     pub fn drain(&mut self, batch: &mut List) -> Vec<i32> {
         let texts = (0..batch.count()).map(|place| batch.get(place));
         let hashes: Vec<u32> = texts.clone().map(hash).collect();
-        if self.slots.len() > CACHED {
+        if self.slots.len() > CACHED_SLOTS_MAX {
             black_box(hashes.iter().fold(0, |all, &hash| all ^ self.slots[self.home(hash)].hash));
             let codes: Vec<i32> = hashes.iter().map(|&hash| self.slots[self.find(hash, |_| true)].code).collect();
             let begins: Vec<usize> = codes.iter().map(|&code| self.list.bounds[code.max(0) as usize]).collect();
@@ -134,7 +134,7 @@ fn hash(text: &[u8]) -> u32 {
 }
 
 /// Splits a JSON array of exactly two items.
-pub fn halves(text: &[u8]) -> Option<(&[u8], &[u8])> {
+pub fn split_pair(text: &[u8]) -> Option<(&[u8], &[u8])> {
     let items = text.strip_prefix(b"[")?.strip_suffix(b"]")?;
     let (mut depth, mut is_quoted, mut is_escaped, mut comma) = (0, false, false, None);
     for (at, byte) in items.iter().enumerate() {

@@ -12,29 +12,29 @@ impl<T> Agenda<T> {
         Agenda { waiting: BTreeMap::new() }
     }
 
-    pub fn add(&mut self, promise: i64, what: T) {
-        self.waiting.entry(promise).or_default().push(what);
+    pub fn add(&mut self, priority: i64, item: T) {
+        self.waiting.entry(priority).or_default().push(item);
     }
 
     /// Returns the item with the highest priority, if any.
     pub fn best(&mut self) -> Option<&mut T> {
-        self.waiting.last_entry().and_then(|alike| alike.into_mut().last_mut())
+        self.waiting.last_entry().and_then(|bucket| bucket.into_mut().last_mut())
     }
 
     /// Removes and returns the item with the highest priority.
     pub fn take(&mut self) -> T {
-        let mut alike = self.waiting.last_entry().expect("the agenda is not empty");
-        let best = alike.get_mut().pop().expect("an entry is never empty");
-        if alike.get().is_empty() {
-            alike.remove();
+        let mut bucket = self.waiting.last_entry().expect("the agenda is not empty");
+        let best = bucket.get_mut().pop().expect("an entry is never empty");
+        if bucket.get().is_empty() {
+            bucket.remove();
         }
         best
     }
 
     /// Recomputes all priorities. Items of equal priority keep their order.
-    pub fn arranged(self, promise: impl Fn(&T) -> i64) -> Self {
+    pub fn reprioritize(self, priority: impl Fn(&T) -> i64) -> Self {
         let mut agenda = Agenda::new();
-        self.waiting.into_values().flatten().for_each(|what| agenda.add(promise(&what), what));
+        self.waiting.into_values().flatten().for_each(|item| agenda.add(priority(&item), item));
         agenda
     }
 }

@@ -15,7 +15,7 @@ pub const ANY: u32 = u32::MAX;
 
 /// An operation on a register.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum OpKind {
     Read,
     Write {
         value: u32,
@@ -33,15 +33,15 @@ pub enum Deed {
 
 /// An operation signature: its kind, its result, and whether it may also have had no effect.
 #[derive(Clone, Copy, Debug)]
-pub struct Form {
-    pub deed: Deed,
-    pub answer: u32,
+pub struct OpSignature {
+    pub kind: OpKind,
+    pub result: u32,
     pub optional: bool,
 }
 
 /// The data shared by all registers of a history.
 pub struct Table {
-    pub forms: Vec<Form>,
+    pub signatures: Vec<OpSignature>,
     /// The value that a read of an absent key returns.
     pub absent_reads: u32,
     /// The text of each string value. Only needed if the history has appends.
@@ -50,10 +50,10 @@ pub struct Table {
 }
 
 impl Table {
-    pub fn new(forms: Vec<Form>, absent_reads: u32, texts: Vec<Option<String>>) -> Self {
+    pub fn new(signatures: Vec<OpSignature>, absent_reads: u32, texts: Vec<Option<String>>) -> Self {
         let numbered = texts.iter().enumerate();
         let numbers = numbered.filter_map(|(number, text)| Some((text.clone()?, number as u32))).collect();
-        Table { forms, absent_reads, texts, numbers }
+        Table { signatures, absent_reads, texts, numbers }
     }
 }
 
@@ -72,15 +72,15 @@ impl Cells {
 
     /// Returns the next state and the result, or None if the operation is impossible.
     #[inline]
-    fn act(&mut self, state: u32, deed: Deed) -> Option<(u32, u32)> {
+    fn act(&mut self, state: u32, kind: OpKind) -> Option<(u32, u32)> {
         let held = if state == NULL { self.table.absent_reads } else { state };
-        match deed {
-            Deed::Read => Some((state, held)),
-            Deed::Write { value } => Some((value, NULL)),
-            Deed::Cas { old, new } if held == old => Some((new, TRUE)),
-            Deed::Cas { .. } => Some((state, FALSE)),
-            Deed::Append { value } => Some((self.append(held, value)?, NULL)),
-            Deed::Impossible => None,
+        match kind {
+            OpKind::Read => Some((state, held)),
+            OpKind::Write { value } => Some((value, NULL)),
+            OpKind::Cas { old, new } if held == old => Some((new, TRUE)),
+            OpKind::Cas { .. } => Some((state, FALSE)),
+            OpKind::Append { value } => Some((self.append(held, value)?, NULL)),
+            OpKind::Impossible => None,
         }
     }
 
@@ -114,16 +114,16 @@ impl Cells {
 }
 
 impl Model for Cells {
-    type Fault = Infallible;
+    type Error = Infallible;
 
     #[inline]
-    fn step(&mut self, state: u32, form: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
-        let Form { deed, answer, optional } = self.table.forms[form as usize];
+    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
+        let OpSignature { kind, result, optional } = self.table.signatures[signature as usize];
         if optional {
             after.push(state);
         }
-        if let Some((next, answered)) = self.act(state, deed) {
-            if (answer == ANY || answer == answered) && !(optional && next == state) {
+        if let Some((next, actual)) = self.act(state, kind) {
+            if (result == ANY || result == actual) && !(optional && next == state) {
                 after.push(next);
             }
         }
@@ -135,36 +135,36 @@ impl Model for Cells {
 mod tests {
     use super::*;
 
-    fn after(deed: Deed, answer: u32, optional: bool, state: u32) -> Vec<u32> {
+    fn after(kind: OpKind, result: u32, optional: bool, state: u32) -> Vec<u32> {
         let texts = vec![None, None, None, Some("a".into()), Some("ab".into()), Some("b".into())];
-        let forms = vec![Form { deed, answer, optional }];
-        let mut cells = Cells::new(Arc::new(Table::new(forms, NULL, texts)));
+        let signatures = vec![OpSignature { kind, result, optional }];
+        let mut cells = Cells::new(Arc::new(Table::new(signatures, NULL, texts)));
         let mut found = Vec::new();
         let Ok(()) = cells.step(state, 0, &mut found);
         found
     }
 
     #[test]
-    fn a_cell_answers_what_it_holds() {
-        assert_eq!(after(Deed::Read, 3, false, 3), [3]);
-        assert!(after(Deed::Read, 3, false, 4).is_empty());
-        assert_eq!(after(Deed::Write { value: 4 }, NULL, false, 3), [4]);
-        assert_eq!(after(Deed::Cas { old: 3, new: 4 }, TRUE, false, 3), [4]);
-        assert_eq!(after(Deed::Cas { old: 3, new: 4 }, FALSE, false, 5), [5]);
-        assert_eq!(after(Deed::Cas { old: 3, new: 4 }, ANY, false, 5), [5]);
+    fn a_register_returns_its_value() {
+        assert_eq!(after(OpKind::Read, 3, false, 3), [3]);
+        assert!(after(OpKind::Read, 3, false, 4).is_empty());
+        assert_eq!(after(OpKind::Write { value: 4 }, NULL, false, 3), [4]);
+        assert_eq!(after(OpKind::Cas { old: 3, new: 4 }, TRUE, false, 3), [4]);
+        assert_eq!(after(OpKind::Cas { old: 3, new: 4 }, FALSE, false, 5), [5]);
+        assert_eq!(after(OpKind::Cas { old: 3, new: 4 }, ANY, false, 5), [5]);
     }
 
     #[test]
     fn an_append_finds_the_number_of_the_text_or_makes_one() {
-        assert_eq!(after(Deed::Append { value: 5 }, NULL, false, 3), [4]);
-        assert_eq!(after(Deed::Append { value: 3 }, NULL, false, NULL), [3]);
-        assert_eq!(after(Deed::Append { value: 5 }, NULL, false, 4), [6]);
-        assert!(after(Deed::Append { value: 5 }, NULL, false, TRUE).is_empty());
+        assert_eq!(after(OpKind::Append { value: 5 }, NULL, false, 3), [4]);
+        assert_eq!(after(OpKind::Append { value: 3 }, NULL, false, NULL), [3]);
+        assert_eq!(after(OpKind::Append { value: 5 }, NULL, false, 4), [6]);
+        assert!(after(OpKind::Append { value: 5 }, NULL, false, TRUE).is_empty());
     }
 
     #[test]
-    fn an_optional_deed_may_leave_the_state_as_it_is() {
-        assert_eq!(after(Deed::Write { value: 4 }, ANY, true, 3), [3, 4]);
-        assert_eq!(after(Deed::Write { value: 3 }, ANY, true, 3), [3]);
+    fn an_optional_operation_may_leave_the_state_unchanged() {
+        assert_eq!(after(OpKind::Write { value: 4 }, ANY, true, 3), [3, 4]);
+        assert_eq!(after(OpKind::Write { value: 3 }, ANY, true, 3), [3]);
     }
 }

@@ -15,7 +15,7 @@ mod used;
 mod visited;
 mod window;
 
-pub use cells::{Cells, Deed, Form, Table, ANY};
+pub use cells::{Cells, OpKind, OpSignature, Table, ANY};
 pub use memo::Memo;
 pub use parallel::{in_parallel, search_all};
 pub use search::search;
@@ -39,15 +39,15 @@ pub struct Shard {
 /// A sequential model over encoded states and signatures.
 pub trait Model {
     /// The error that a step can fail with.
-    type Fault;
+    type Error;
 
     /// Appends to `after` each distinct state that an operation with this signature can lead to from `state`.
-    fn step(&mut self, state: u32, form: u32, after: &mut Vec<u32>) -> Result<(), Self::Fault>;
+    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Self::Error>;
 }
 
 /// The result of searching one subhistory.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct SearchResult {
     /// A linearization as operation indices, or None if none was found.
     pub order: Option<Vec<u32>>,
     /// The number of configurations visited.

@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use super::{search, Found, Model, Shard};
+use super::{search, Model, SearchResult, Shard};
 
 /// The minimum number of operations that justifies another thread.
-const WORTH_A_THREAD: usize = 20_000;
+const OPERATIONS_PER_THREAD_MIN: usize = 20_000;
 /// The time that the calling thread sleeps between polls while it waits for the others.
-const PATIENCE: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The error with which a worker stops after an interrupt.
 pub struct Stopped;
@@ -18,23 +18,23 @@ pub struct Stopped;
 /// Wraps an infallible model so that its search can fail with `Stopped`.
 struct Stoppable<M>(M);
 
-impl<M: Model<Fault = Infallible>> Model for Stoppable<M> {
-    type Fault = Stopped;
+impl<M: Model<Error = Infallible>> Model for Stoppable<M> {
+    type Error = Stopped;
 
     #[inline]
-    fn step(&mut self, state: u32, form: u32, after: &mut Vec<u32>) -> Result<(), Stopped> {
-        self.0.step(state, form, after).map_err(|never| match never {})
+    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Stopped> {
+        self.0.step(state, signature, after).map_err(|never| match never {})
     }
 }
 
 /// Searches each subhistory from the state `start`, and returns the results in order.
-pub fn search_all<M: Model<Fault = Infallible>, E>(
+pub fn search_all<M: Model<Error = Infallible>, E>(
     shards: &[Shard],
     pure: &[bool],
     start: u32,
     make_model: impl Fn() -> M + Sync,
     poll: impl FnMut() -> Result<(), E>,
-) -> Result<Vec<Found>, E> {
+) -> Result<Vec<SearchResult>, E> {
     let operations = shards.iter().map(|shard| shard.form.len()).sum();
     in_parallel(
         shards,
@@ -53,7 +53,7 @@ pub fn in_parallel<S: Sync, T: Send, E>(
     decide: impl Fn(&S, &mut dyn FnMut() -> Result<(), Stopped>) -> Result<T, Stopped> + Sync,
     mut poll: impl FnMut() -> Result<(), E>,
 ) -> Result<Vec<T>, E> {
-    let threads = match shards.len().min(1 + operations / WORTH_A_THREAD) {
+    let threads = match shards.len().min(1 + operations / OPERATIONS_PER_THREAD_MIN) {
         0 | 1 => 1,
         wanted => wanted.min(thread::available_parallelism().map_or(1, usize::from)),
     };
@@ -70,28 +70,28 @@ pub fn in_parallel<S: Sync, T: Send, E>(
         }
         found
     };
-    let mut fault = None;
+    let mut failure = None;
     let mut found = thread::scope(|scope| {
         let helper = || work(&mut || if stopped.load(Ordering::Relaxed) { Err(Stopped) } else { Ok(()) });
         let helpers: Vec<_> = (1..threads).map(|_| scope.spawn(helper)).collect();
         let mut ask = || match poll() {
             Ok(()) => Ok(()),
             Err(error) => {
-                fault = Some(error);
+                failure = Some(error);
                 stopped.store(true, Ordering::Relaxed);
                 Err(Stopped)
             }
         };
         let mut found = work(&mut ask);
         while !helpers.iter().all(|helper| helper.is_finished()) && ask().is_ok() {
-            thread::sleep(PATIENCE);
+            thread::sleep(POLL_INTERVAL);
         }
         for helper in helpers {
             found.extend(helper.join().expect("a search does not panic"));
         }
         found
     });
-    if let Some(error) = fault {
+    if let Some(error) = failure {
         return Err(error);
     }
     found.sort_unstable_by_key(|(at, _)| *at);
@@ -103,8 +103,8 @@ mod tests {
     use std::convert::Infallible;
     use std::sync::Arc;
 
-    use super::super::cells::{Deed, Form, Table, ANY, NULL};
-    use super::super::{Cells, Found, Shard, NEVER};
+    use super::super::cells::{OpKind, OpSignature, Table, ANY, NULL};
+    use super::super::{Cells, SearchResult, Shard, NEVER};
     use super::*;
 
     const WRITE: u32 = 0;
@@ -114,10 +114,10 @@ mod tests {
     const VALUE: u32 = 3;
 
     fn table() -> Arc<Table> {
-        let form = |deed, answer| Form { deed, answer, optional: false };
-        let write = Deed::Write { value: VALUE };
-        let forms = [(write, NULL), (Deed::Read, VALUE), (Deed::Read, NULL), (write, ANY)];
-        Arc::new(Table::new(forms.map(|(deed, answer)| form(deed, answer)).to_vec(), NULL, Vec::new()))
+        let signature = |kind, result| OpSignature { kind, result, optional: false };
+        let write = OpKind::Write { value: VALUE };
+        let signatures = [(write, NULL), (OpKind::Read, VALUE), (OpKind::Read, NULL), (write, ANY)];
+        Arc::new(Table::new(signatures.map(|(kind, result)| signature(kind, result)).to_vec(), NULL, Vec::new()))
     }
 
     fn shard(operations: &[(u32, i64, i64)], steps_max: u64) -> Shard {
@@ -129,7 +129,7 @@ mod tests {
         }
     }
 
-    fn search(shards: &[Shard]) -> Vec<Found> {
+    fn search(shards: &[Shard]) -> Vec<SearchResult> {
         let pure = [false, true, true, false];
         let found = search_all(shards, &pure, NULL, || Cells::new(table()), || Ok::<(), Infallible>(()));
         let Ok(found) = found;
@@ -139,7 +139,10 @@ mod tests {
     #[test]
     fn a_read_of_what_was_written_before_it_has_an_order() {
         let found = search(&[shard(&[(WRITE, 0, 1), (READ, 2, 3)], 100)]);
-        assert_eq!(found, [Found { order: Some(vec![0, 1]), steps: 3, stuck: None, decided: true, ends: vec![] }]);
+        assert_eq!(
+            found,
+            [SearchResult { order: Some(vec![0, 1]), steps: 3, stuck: None, decided: true, ends: vec![] }]
+        );
     }
 
     #[test]
@@ -151,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_budget_that_ends_leaves_it_open() {
+    fn the_step_limit_leaves_the_history_undecided() {
         let found = search(&[shard(&[(WRITE, 0, 1), (READ, 2, 3)], 2)]);
         assert_eq!((&found[0].order, found[0].steps, found[0].stuck, found[0].decided), (&None, 2, Some(1), false));
     }

@@ -4,7 +4,12 @@ use super::{Model, Shard, NEVER};
 
 /// Returns whether the (operation, next state) pairs contain each completed operation once and each pending one at most
 /// once, respect real time, and are accepted by the model. O(operations).
-pub fn follows<M: Model>(shard: &Shard, model: &mut M, start: u32, steps: &[(u32, u32)]) -> Result<bool, M::Fault> {
+pub fn is_valid_order<M: Model>(
+    shard: &Shard,
+    model: &mut M,
+    start: u32,
+    steps: &[(u32, u32)],
+) -> Result<bool, M::Error> {
     let (mut left, mut after) = (vec![true; shard.form.len()], Vec::new());
     let (mut state, mut latest) = (start, i64::MIN);
     for &(each, next) in steps {

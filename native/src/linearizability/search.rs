@@ -2,19 +2,19 @@
 
 use super::agenda::Agenda;
 use super::bits::Bits;
-use super::replay::follows;
+use super::replay::is_valid_order;
 use super::used::{Used, NONE_USED};
 use super::visited::Visited;
 use super::window::Window;
-use super::{Found, Model, Shard};
+use super::{Model, SearchResult, Shard};
 
 /// The interval at which levels without a choice are recorded as visited.
 const REMEMBER_EVERY: usize = 16;
 /// The number of levels to backtrack before using another pending operation. No value is best for all histories, so the
 /// search cycles through them.
-const PATIENCE: [i64; 3] = [16, 8, 4];
+const BACKTRACK_DEPTHS: [i64; 3] = [16, 8, 4];
 /// The number of configurations before the first change of depth. Each later turn is twice as long.
-const FIRST_TURN: u64 = 1 << 15;
+const FIRST_TURN_STEPS: u64 = 1 << 15;
 /// The number of configurations between calls of `poll`.
 const POLL_EVERY: u64 = 1 << 12;
 /// Marks a missing state or trail index.
@@ -29,8 +29,8 @@ pub fn search<M: Model>(
     pure: &[bool],
     model: &mut M,
     starts: &[u32],
-    poll: &mut dyn FnMut() -> Result<(), M::Fault>,
-) -> Result<Found, M::Fault> {
+    poll: &mut dyn FnMut() -> Result<(), M::Error>,
+) -> Result<SearchResult, M::Error> {
     let window = Window::new(shard);
     match window.width {
         0..=64 => Search::<[u64; 1], M>::new(window, pure, model, poll).run(shard, starts),
@@ -62,8 +62,8 @@ struct Frame<B> {
 }
 
 impl<B> Frame<B> {
-    fn promise(&self, patience: i64) -> i64 {
-        self.at.level as i64 - patience * i64::from(self.spent)
+    fn priority(&self, backtrack_depth: i64) -> i64 {
+        self.at.level as i64 - backtrack_depth * i64::from(self.spent)
     }
 }
 
@@ -80,7 +80,7 @@ struct Search<'a, B, M: Model> {
     window: Window,
     pure: &'a [bool],
     model: &'a mut M,
-    poll: &'a mut dyn FnMut() -> Result<(), M::Fault>,
+    poll: &'a mut dyn FnMut() -> Result<(), M::Error>,
     used: Used,
     visited: Visited<Key<B>>,
     trail: Vec<Taken>,
@@ -105,7 +105,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         window: Window,
         pure: &'a [bool],
         model: &'a mut M,
-        poll: &'a mut dyn FnMut() -> Result<(), M::Fault>,
+        poll: &'a mut dyn FnMut() -> Result<(), M::Error>,
     ) -> Self {
         Search {
             window,
@@ -123,7 +123,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         }
     }
 
-    fn run(mut self, shard: &Shard, starts: &[u32]) -> Result<Found, M::Fault> {
+    fn run(mut self, shard: &Shard, starts: &[u32]) -> Result<SearchResult, M::Error> {
         for &state in starts {
             let done = B::empty(self.window.width);
             let root =
@@ -136,10 +136,10 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Searches from `root`. Returns None if the search is exhausted without a linearization.
-    fn walk(&mut self, shard: &Shard, root: Configuration<B>) -> Result<Option<Found>, M::Fault> {
+    fn walk(&mut self, shard: &Shard, root: Configuration<B>) -> Result<Option<SearchResult>, M::Error> {
         let start = root.state;
         let mut waiting = Agenda::new();
-        let (mut patience, mut turn, mut until) = (PATIENCE[0], 0, self.steps + FIRST_TURN);
+        let (mut backtrack_depth, mut turn, mut until) = (BACKTRACK_DEPTHS[0], 0, self.steps + FIRST_TURN_STEPS);
         let mut next = Some(root);
         self.trail.clear();
         loop {
@@ -147,7 +147,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
                 match self.advance(configuration, shard.steps_max)? {
                     Advance::Choose(at) => {
                         let frame = Frame { spent: at.spent, at, candidate: 0, outcome: 0 };
-                        waiting.add(frame.promise(patience), frame);
+                        waiting.add(frame.priority(backtrack_depth), frame);
                     }
                     Advance::SeenBefore => {}
                     Advance::Finished(last) => return self.found(shard, start, last).map(Some),
@@ -156,9 +156,9 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
             }
             if self.steps >= until {
                 turn += 1;
-                until += FIRST_TURN << turn;
-                patience = PATIENCE[turn % PATIENCE.len()];
-                waiting = waiting.arranged(|frame| frame.promise(patience));
+                until += FIRST_TURN_STEPS << turn;
+                backtrack_depth = BACKTRACK_DEPTHS[turn % BACKTRACK_DEPTHS.len()];
+                waiting = waiting.reprioritize(|frame| frame.priority(backtrack_depth));
             }
             let Some(frame) = waiting.best() else { return Ok(None) };
             self.window.seek(frame.at.level);
@@ -168,33 +168,33 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
                 let mut frame = waiting.take();
                 if frame.candidate == complete && !self.window.pending.is_empty() {
                     frame.spent += 1;
-                    waiting.add(frame.promise(patience), frame);
+                    waiting.add(frame.priority(backtrack_depth), frame);
                 }
             }
         }
     }
 
-    fn found(&mut self, shard: &Shard, start: u32, mut last: u32) -> Result<Found, M::Fault> {
+    fn found(&mut self, shard: &Shard, start: u32, mut last: u32) -> Result<SearchResult, M::Error> {
         let mut steps = Vec::with_capacity(self.window.levels());
         while let Some(taken) = self.trail.get(last as usize) {
             steps.push((taken.operation, taken.state));
             last = taken.before;
         }
         steps.reverse();
-        let decided = follows(shard, self.model, start, &steps)?;
+        let decided = is_valid_order(shard, self.model, start, &steps)?;
         let order = Some(steps.into_iter().map(|(operation, _)| operation).collect());
-        Ok(Found { order, steps: self.steps, stuck: None, decided, ends: Vec::new() })
+        Ok(SearchResult { order, steps: self.steps, stuck: None, decided, ends: Vec::new() })
     }
 
-    fn not_found(&mut self, decided: bool) -> Found {
+    fn not_found(&mut self, decided: bool) -> SearchResult {
         let mut ends = std::mem::take(&mut self.ends);
         ends.sort_unstable();
         ends.dedup();
-        Found { order: None, steps: self.steps, stuck: Some(self.window.operation[self.deepest]), decided, ends }
+        SearchResult { order: None, steps: self.steps, stuck: Some(self.window.operation[self.deepest]), decided, ends }
     }
 
     /// Advances until the next choice point.
-    fn advance(&mut self, mut at: Configuration<B>, steps_max: u64) -> Result<Advance<B>, M::Fault> {
+    fn advance(&mut self, mut at: Configuration<B>, steps_max: u64) -> Result<Advance<B>, M::Error> {
         while at.level < self.window.levels() {
             if at.level > self.deepest {
                 self.deepest = at.level;
@@ -228,16 +228,16 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Applies every open pure operation that the state allows.
-    fn close(&mut self, at: &mut Configuration<B>) -> Result<(), M::Fault> {
+    fn close(&mut self, at: &mut Configuration<B>) -> Result<(), M::Error> {
         let mut number = 0;
         while let Some(rank) = self.window.open(number) {
             number += 1;
-            let (form, slot) = (self.window.form[rank as usize], self.window.slot[rank as usize] as usize);
-            if !self.pure[form as usize] || at.done.has(slot) {
+            let (signature, slot) = (self.window.signature[rank as usize], self.window.slot[rank as usize] as usize);
+            if !self.pure[signature as usize] || at.done.has(slot) {
                 continue;
             }
             self.after.clear();
-            self.model.step(at.state, form, &mut self.after)?;
+            self.model.step(at.state, signature, &mut self.after)?;
             if !self.after.is_empty() {
                 at.done.insert(slot);
                 at.before = NOTHING;
@@ -267,11 +267,11 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Returns the next successor by a completed operation, trying them in completion order.
-    fn choose(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Fault> {
+    fn choose(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Error> {
         while let Some(rank) = self.window.open(frame.candidate) {
-            let form = self.window.form[rank as usize];
-            if self.may_go(&frame.at, rank, frame.candidate) {
-                if let Some(state) = self.next_state(frame, form)? {
+            let signature = self.window.signature[rank as usize];
+            if self.is_eligible(&frame.at, rank, frame.candidate) {
+                if let Some(state) = self.next_state(frame, signature)? {
                     let last = self.take(frame.at.last, self.window.operation[rank as usize], state);
                     let mut to = Configuration { state, before: NOTHING, last, ..frame.at.clone() };
                     to.done.insert(self.window.slot[rank as usize] as usize);
@@ -285,20 +285,20 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Returns the next successor by a pending operation, trying the most recently introduced signature first.
-    fn choose_pending(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Fault> {
+    fn choose_pending(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Error> {
         let complete = self.window.open_count();
         while let Some(pending) = self.window.pending.get(frame.candidate - complete) {
-            let form = pending.form;
-            let count = self.used.count(frame.at.used, form);
+            let signature = pending.signature;
+            let count = self.used.count(frame.at.used, signature);
             if count < self.window.available(pending) {
                 let operation = pending.operations[count];
-                while let Some(state) = self.next_state(frame, form)? {
+                while let Some(state) = self.next_state(frame, signature)? {
                     if state == frame.at.state {
                         continue;
                     }
                     let to = Configuration { state, before: frame.at.state, ..frame.at.clone() };
-                    if self.leads_on(&to)? {
-                        let (used, spent) = (self.used.with(frame.at.used, form), frame.at.spent + 1);
+                    if self.enables_progress(&to)? {
+                        let (used, spent) = (self.used.with(frame.at.used, signature), frame.at.spent + 1);
                         let last = self.take(frame.at.last, operation, state);
                         return Ok(Some(Configuration { used, spent, last, ..to }));
                     }
@@ -314,18 +314,18 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Returns whether the last operation, a pending one, enabled anything new.
-    fn leads_on(&mut self, at: &Configuration<B>) -> Result<bool, M::Fault> {
+    fn enables_progress(&mut self, at: &Configuration<B>) -> Result<bool, M::Error> {
         for number in 0..self.window.open_count() {
             let Some(rank) = self.window.open(number) else { break };
-            let (form, slot) = (self.window.form[rank as usize], self.window.slot[rank as usize] as usize);
-            if !at.done.has(slot) && self.is_new(at, form, false)? {
+            let (signature, slot) = (self.window.signature[rank as usize], self.window.slot[rank as usize] as usize);
+            if !at.done.has(slot) && self.is_new(at, signature, false)? {
                 return Ok(true);
             }
         }
         for number in 0..self.window.pending.len() {
             let pending = &self.window.pending[number];
-            let form = pending.form;
-            if self.window.available(pending) > 0 && self.is_new(at, form, true)? {
+            let signature = pending.signature;
+            if self.window.available(pending) > 0 && self.is_new(at, signature, true)? {
                 return Ok(true);
             }
         }
@@ -333,35 +333,35 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Returns whether an operation reaches a state that it could not reach before. A pure one need only be possible.
-    fn is_new(&mut self, at: &Configuration<B>, form: u32, is_pending: bool) -> Result<bool, M::Fault> {
+    fn is_new(&mut self, at: &Configuration<B>, signature: u32, is_pending: bool) -> Result<bool, M::Error> {
         self.without.clear();
-        if !self.pure[form as usize] {
-            self.model.step(at.before, form, &mut self.without)?;
+        if !self.pure[signature as usize] {
+            self.model.step(at.before, signature, &mut self.without)?;
         }
         self.after.clear();
-        self.model.step(at.state, form, &mut self.after)?;
+        self.model.step(at.state, signature, &mut self.after)?;
         let is_new = |state: &u32| !self.without.contains(state) && !(is_pending && *state == at.state);
         Ok(self.after.iter().any(is_new))
     }
 
     /// Returns whether an open operation is eligible: not done, not pure, and the first of its signature to complete.
-    fn may_go(&self, at: &Configuration<B>, rank: u32, number: usize) -> bool {
-        let form = self.window.form[rank as usize];
+    fn is_eligible(&self, at: &Configuration<B>, rank: u32, number: usize) -> bool {
+        let signature = self.window.signature[rank as usize];
         let waits = |rank: u32| !at.done.has(self.window.slot[rank as usize] as usize);
-        let same = |rank: u32| self.window.form[rank as usize] == form;
+        let same = |rank: u32| self.window.signature[rank as usize] == signature;
         waits(rank)
-            && !self.pure[form as usize]
+            && !self.pure[signature as usize]
             && !(0..number).any(|each| self.window.open(each).is_some_and(|each| same(each) && waits(each)))
     }
 
     /// Returns the operation's next successor state that is unreachable without the preceding pending operation.
-    fn next_state(&mut self, frame: &mut Frame<B>, form: u32) -> Result<Option<u32>, M::Fault> {
+    fn next_state(&mut self, frame: &mut Frame<B>, signature: u32) -> Result<Option<u32>, M::Error> {
         self.without.clear();
         if frame.at.before != NOTHING {
-            self.model.step(frame.at.before, form, &mut self.without)?;
+            self.model.step(frame.at.before, signature, &mut self.without)?;
         }
         self.after.clear();
-        self.model.step(frame.at.state, form, &mut self.after)?;
+        self.model.step(frame.at.state, signature, &mut self.after)?;
         while let Some(&state) = self.after.get(frame.outcome) {
             frame.outcome += 1;
             if !self.without.contains(&state) {

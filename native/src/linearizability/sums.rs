@@ -12,7 +12,7 @@ use super::Model;
 pub type Shifts = (Vec<(usize, i32, Option<i64>, Option<i64>)>, bool, bool);
 
 pub struct Sums<'a> {
-    forms: &'a [Shifts],
+    signatures: &'a [Shifts],
     /// The sums of all states, concatenated.
     states: Vec<i64>,
     numbers: FxHashMap<Box<[i64]>, u32>,
@@ -20,18 +20,18 @@ pub struct Sums<'a> {
 }
 
 impl<'a> Sums<'a> {
-    pub fn new(forms: &'a [Shifts], count: usize) -> Self {
+    pub fn new(signatures: &'a [Shifts], count: usize) -> Self {
         let next = vec![0; count];
-        Sums { forms, states: next.clone(), numbers: FxHashMap::from_iter([(next[..].into(), 0)]), next }
+        Sums { signatures, states: next.clone(), numbers: FxHashMap::from_iter([(next[..].into(), 0)]), next }
     }
 }
 
 impl Model for Sums<'_> {
-    type Fault = Infallible;
+    type Error = Infallible;
 
     #[inline]
-    fn step(&mut self, state: u32, form: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
-        let (shifts, is_pending, optional) = &self.forms[form as usize];
+    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
+        let (shifts, is_pending, optional) = &self.signatures[signature as usize];
         let sums = &self.states[state as usize * self.next.len()..][..self.next.len()];
         let fits = shifts
             .iter()

@@ -58,26 +58,26 @@ impl Used {
     }
 
     /// Returns the multiplicity of a signature in a multiset.
-    pub fn count(&self, used: u32, form: u32) -> usize {
+    pub fn count(&self, used: u32, signature: u32) -> usize {
         let counts = &self.collections[used as usize];
-        counts.binary_search_by_key(&form, |&(each, _)| each).map_or(0, |at| counts[at].1 as usize)
+        counts.binary_search_by_key(&signature, |&(each, _)| each).map_or(0, |at| counts[at].1 as usize)
     }
 
     /// Returns the multiset with one more occurrence of a signature.
-    pub fn with(&mut self, used: u32, form: u32) -> u32 {
-        if let Some(&known) = self.extended.get(&(used, form)) {
+    pub fn with(&mut self, used: u32, signature: u32) -> u32 {
+        if let Some(&known) = self.extended.get(&(used, signature)) {
             return known;
         }
         let mut counts = self.collections[used as usize].clone();
-        match counts.binary_search_by_key(&form, |&(each, _)| each) {
+        match counts.binary_search_by_key(&signature, |&(each, _)| each) {
             Ok(at) => counts[at].1 += 1,
-            Err(at) => counts.insert(at, (form, 1)),
+            Err(at) => counts.insert(at, (signature, 1)),
         }
         let number = *self.numbers.entry(counts).or_insert_with_key(|counts| {
             self.collections.push(counts.clone());
             self.collections.len() as u32 - 1
         });
-        self.extended.insert((used, form), number);
+        self.extended.insert((used, signature), number);
         number
     }
 
@@ -88,8 +88,10 @@ impl Used {
         }
         let mut rest = self.collections[many as usize].iter();
         let found = &self.collections[few as usize];
-        found.iter().all(|&(form, times)| {
-            rest.by_ref().find(|each| each.0 >= form).is_some_and(|&(same, more)| same == form && times <= more)
+        found.iter().all(|&(signature, times)| {
+            rest.by_ref()
+                .find(|each| each.0 >= signature)
+                .is_some_and(|&(same, more)| same == signature && times <= more)
         })
     }
 }

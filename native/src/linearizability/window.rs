@@ -6,7 +6,7 @@ use super::{Shard, NEVER};
 
 /// The pending operations with one signature, oldest first.
 pub struct Pending {
-    pub form: u32,
+    pub signature: u32,
     pub operations: Vec<u32>,
     began: Vec<i64>,
 }
@@ -15,7 +15,7 @@ pub struct Pending {
 pub struct Window {
     /// By rank: the operation index, signature, slot and completion. Operations open at the same time differ in slot.
     pub operation: Vec<u32>,
-    pub form: Vec<u32>,
+    pub signature: Vec<u32>,
     pub slot: Vec<u32>,
     until: Vec<i64>,
     /// The number of slots.
@@ -38,7 +38,7 @@ impl Window {
         let mut entering: Vec<u32> = (0..operation.len() as u32).collect();
         entering.sort_unstable_by_key(|&rank| shard.began[operation[rank as usize] as usize]);
         let mut window = Window {
-            form: operation.iter().map(|&at| shard.form[at as usize]).collect(),
+            signature: operation.iter().map(|&at| shard.form[at as usize]).collect(),
             slot: vec![0; operation.len()],
             until,
             width: 0,
@@ -134,10 +134,10 @@ impl Window {
 fn pending(shard: &Shard) -> Vec<Pending> {
     let mut found: Vec<Pending> = Vec::new();
     let mut numbers: BTreeMap<u32, usize> = BTreeMap::new();
-    for (at, &form) in shard.form.iter().enumerate() {
+    for (at, &signature) in shard.form.iter().enumerate() {
         if shard.ended[at] == NEVER {
-            let number = *numbers.entry(form).or_insert_with(|| {
-                found.push(Pending { form, operations: Vec::new(), began: Vec::new() });
+            let number = *numbers.entry(signature).or_insert_with(|| {
+                found.push(Pending { signature, operations: Vec::new(), began: Vec::new() });
                 found.len() - 1
             });
             found[number].operations.push(at as u32);

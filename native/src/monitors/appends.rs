@@ -6,31 +6,31 @@
 //! Cost: O(operations + total length of the results).
 
 use super::chains::{self, GET, PUT};
-use super::lists::Shown;
-use super::{namesakes, Decision, Operations};
+use super::lists::Collection;
+use super::{duplicate_appends, Decision, Operations};
 
 /// The sequential model: the last put and the elements appended since.
 #[derive(Default)]
 pub struct Appends(Vec<u32>);
 
-impl Shown for Appends {
-    const SHOWS: u8 = GET;
+impl Collection for Appends {
+    const READ_KIND: u8 = GET;
 
-    fn add(&mut self, deed: u8, element: u32) {
-        if deed == PUT {
+    fn add(&mut self, kind: u8, element: u32) {
+        if kind == PUT {
             self.0.clear();
         }
         self.0.push(element);
     }
 
-    fn is(&mut self, elements: &[u32]) -> bool {
+    fn has_elements(&mut self, elements: &[u32]) -> bool {
         self.0 == elements
     }
 }
 
 pub fn decide(operations: &Operations) -> Decision {
     match chains::decide(operations) {
-        Decision::Open => namesakes::decide(operations),
+        Decision::Undecided => duplicate_appends::decide(operations),
         decision => decision,
     }
 }

@@ -1,4 +1,4 @@
-//! Operations of a cell in chains: nothing comes between those of one chain.
+//! A register's operations, grouped into chains that are contiguous in every linearization.
 
 use std::ops::Range;
 

@@ -1,28 +1,34 @@
-//! A bag, or pool: whatever is in it may come out next.
+//! Linearizability monitor for a bag (multiset), from which a take may return any element.
 //!
-//! So elements know nothing of each other, but for those who find the bag empty.
+//! Elements constrain each other only through operations that found the bag empty.
+//!
+//! Precondition: each element is added at most once.
+//!
+//! Cost: O(operations).
 
-use super::containers::{self, Clash, Contents, Kind, Soonest, Vain};
+use super::containers::{self, Conflict, Contents, Discipline, EarliestEnd, EmptyTakes};
 use super::{Decision, Operations};
 
-const BAG: Kind = Kind { order, due, because: containers::of_one };
+const BAG: Discipline = Discipline { order, deadlines, evidence: containers::completing_operations };
 
 pub fn decide(operations: &Operations) -> Decision {
     containers::decide(&BAG, operations)
 }
 
-fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
-    let vain = Vain::of(contents)?;
-    let (mut adds, mut shows) = (vec![], vec![]);
+fn order(contents: &Contents) -> Result<Vec<u32>, Conflict> {
+    let empty_takes = EmptyTakes::of(contents)?;
+    let (mut adds, mut observations) = (vec![], vec![]);
     for (each, element) in (0..).zip(&contents.elements) {
-        let part = vain.part(element.taken.first);
-        adds.push((vain.step(part, element.added.first), element.adder));
-        shows.extend(contents.shows(each).map(|(show, window)| (vain.step(part, window.first), show)));
+        let part = empty_takes.part(element.taken.first);
+        adds.push((empty_takes.step(part, element.added.first), element.adder));
+        observations.extend(
+            contents.observations(each).map(|(observer, window)| (empty_takes.step(part, window.first), observer)),
+        );
     }
-    Ok(vain.row(&adds, &shows))
+    Ok(empty_takes.order(&adds, &observations))
 }
 
-fn due(contents: &Contents) -> Vec<u32> {
-    let soonest = Soonest::of(contents);
-    contents.elements.iter().map(|element| soonest.after(element.added.last)).collect()
+fn deadlines(contents: &Contents) -> Vec<u32> {
+    let earliest_end = EarliestEnd::of(contents);
+    contents.elements.iter().map(|element| earliest_end.after(element.added.last)).collect()
 }

@@ -1,11 +1,16 @@
-//! What was put and appended, where each element is added once.
+//! Linearizability of puts and appends with unique elements.
 //!
-//! Whoever added or saw something after a put, or after the empty start, is in one chain with it: nobody can have replaced
-//! it in between. In a chain, whoever adds element k has level 2k - 1, and whoever saw k elements 2k. What was added and
-//! never seen is a chain of its own.
+//! A chain starts with a put or with the empty initial state, and contains every operation that extended or observed
+//! that list. No other put can come in between, so the chains are ordered with the zone algorithm (`zones`). Within a
+//! chain, the operation that adds element k has level 2k - 1, and a get that returns k elements has level 2k. A
+//! completed put or append that was never observed forms its own chain.
+//!
+//! Precondition: each element is added at most once. Otherwise the history is left undecided.
+//!
+//! Cost: O(operations + total length of the results).
 
-use super::ranks::{by_rank, Reversed};
-use super::zones::{ordered, Clash, Zone};
+use super::ranks::{order_by_rank, Inversion};
+use super::zones::{order_zones, Zone, ZoneConflict};
 use super::{Decision, Operations, NEVER};
 
 pub const PUT: u8 = 0;
@@ -16,13 +21,13 @@ pub const GET: u8 = 2;
 const START: usize = 0;
 
 pub fn decide(operations: &Operations) -> Decision {
-    let Some(adder) = adders(operations) else { return Decision::Open };
+    let Some(adder) = adders(operations) else { return Decision::Undecided };
     Chains::of(operations, &adder).and_then(|chains| chains.order()).map_or_else(Decision::core, Decision::Order)
 }
 
 /// Returns the operation that adds each element, or None if an element is added twice.
 fn adders(operations: &Operations) -> Option<Vec<u32>> {
-    let adds = || (0..operations.len()).filter(|&each| operations.deed[each] != GET);
+    let adds = || (0..operations.len()).filter(|&each| operations.kind[each] != GET);
     let count = adds().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
     let mut adder = vec![NEVER; count];
     let mut is_new = |each: usize| std::mem::replace(&mut adder[operations.first[each] as usize], each as u32) == NEVER;
@@ -45,34 +50,34 @@ impl<'a> Chains<'a> {
     fn of(operations: &'a Operations, adder: &[u32]) -> Result<Self, Contradiction> {
         let (chain, level) = (vec![NEVER; operations.len()], vec![1; operations.len()]);
         let mut found = Self { operations, chain, level, longest: vec![NEVER; operations.len() + 1] };
-        found.see(adder)?;
+        found.assign_gets(adder)?;
         for chain in 0..=operations.len() as u32 {
             if let Some(longest) = found.longest_of(chain) {
-                found.claim(chain, longest, adder)?;
+                found.assign_adders(chain, longest, adder)?;
             }
         }
-        found.compare()?;
+        found.check_prefixes()?;
         found.complete();
         Ok(found)
     }
 
     fn gets(&self) -> impl Iterator<Item = usize> + 'a {
         let operations = self.operations;
-        (0..operations.len()).filter(|&each| operations.deed[each] == GET && !operations.is_pending(each))
+        (0..operations.len()).filter(|&each| operations.kind[each] == GET && !operations.is_pending(each))
     }
 
     fn seen_by(&self, get: u32) -> &'a [u32] {
-        self.operations.lists.of(self.operations.answer[get as usize])
+        self.operations.lists.of(self.operations.result[get as usize])
     }
 
     /// Assigns each `GET` to a chain, based on the first element of its result.
-    fn see(&mut self, adder: &[u32]) -> Result<(), Contradiction> {
+    fn assign_gets(&mut self, adder: &[u32]) -> Result<(), Contradiction> {
         for get in self.gets() {
             let seen = self.seen_by(get as u32);
             let chain = match seen.first().map(|&first| added_by(adder, first)) {
                 None => START,
                 Some(None) => return Err(vec![get as u32]),
-                Some(Some(first)) if self.operations.deed[first] == PUT => first + 1,
+                Some(Some(first)) if self.operations.kind[first] == PUT => first + 1,
                 Some(Some(_)) => START,
             };
             (self.chain[get], self.level[get]) = (chain as u32, 2 * seen.len() as u32);
@@ -85,11 +90,11 @@ impl<'a> Chains<'a> {
     }
 
     /// Assigns to a chain the operations that added its observed elements.
-    fn claim(&mut self, chain: u32, longest: u32, adder: &[u32]) -> Result<(), Contradiction> {
+    fn assign_adders(&mut self, chain: u32, longest: u32, adder: &[u32]) -> Result<(), Contradiction> {
         for (at, &element) in self.seen_by(longest).iter().enumerate() {
             let begins = at == 0 && chain as usize != START;
             match added_by(adder, element) {
-                Some(by) if (self.operations.deed[by] == PUT) == begins => {
+                Some(by) if (self.operations.kind[by] == PUT) == begins => {
                     self.level[by] = 2 * at as u32 + 1;
                     let before = std::mem::replace(&mut self.chain[by], chain);
                     if before != NEVER {
@@ -103,11 +108,11 @@ impl<'a> Chains<'a> {
     }
 
     /// Checks that each result is a prefix of the longest result in its chain.
-    fn compare(&self) -> Result<(), Contradiction> {
+    fn check_prefixes(&self) -> Result<(), Contradiction> {
         let mut fits = vec![false; self.operations.lists.len()];
         for get in self.gets() {
             let longest = self.longest[self.chain[get] as usize];
-            let fits = &mut fits[self.operations.answer[get] as usize];
+            let fits = &mut fits[self.operations.result[get] as usize];
             *fits = *fits || self.seen_by(longest).starts_with(self.seen_by(get as u32));
             if !*fits {
                 return Err(vec![get as u32, longest]);
@@ -127,8 +132,8 @@ impl<'a> Chains<'a> {
 
     /// Returns the operations ordered by chain, then by level.
     fn order(&self) -> Result<Vec<u32>, Contradiction> {
-        let chains = ordered(self.zones(), self.operations.latest())
-            .map_err(|Clash(first, second)| [self.extremes(first), self.extremes(second)].concat())?;
+        let chains = order_zones(self.zones(), self.operations.latest())
+            .map_err(|ZoneConflict(first, second)| [self.extremes(first), self.extremes(second)].concat())?;
         let (mut bases, mut count) = (vec![0; chains.len()], 0);
         for chain in chains {
             bases[chain as usize] = count;
@@ -136,7 +141,8 @@ impl<'a> Chains<'a> {
         }
         let mut rank = vec![NEVER; self.chain.len()];
         self.effective().for_each(|each| rank[each] = bases[self.chain[each] as usize] + self.level[each]);
-        by_rank(self.operations, &rank, count as usize).map_err(|Reversed(first, second)| self.shown(&[first, second]))
+        order_by_rank(self.operations, &rank, count as usize)
+            .map_err(|Inversion(first, second)| self.with_evidence(&[first, second]))
     }
 
     fn zones(&self) -> Vec<Zone> {
@@ -161,14 +167,14 @@ impl<'a> Chains<'a> {
         let mine = || self.effective().filter(|&each| self.chain[each] as usize == chain);
         let first = mine().min_by_key(|&each| self.operations.ended[each]).filter(|_| chain != START);
         let last = mine().max_by_key(|&each| self.operations.began[each]);
-        self.shown(&first.into_iter().chain(last).map(|each| each as u32).collect::<Vec<_>>())
+        self.with_evidence(&first.into_iter().chain(last).map(|each| each as u32).collect::<Vec<_>>())
     }
 
     /// Returns these operations of one chain, plus a `GET` that proves their membership if one is needed.
-    fn shown(&self, operations: &[u32]) -> Contradiction {
+    fn with_evidence(&self, operations: &[u32]) -> Contradiction {
         let highest = operations.iter().copied().max_by_key(|&each| self.level[each as usize]).expect("not empty");
         let longest = self.longest_of(self.chain[highest as usize]);
-        operations.iter().copied().chain(longest.filter(|_| self.operations.deed[highest as usize] != GET)).collect()
+        operations.iter().copied().chain(longest.filter(|_| self.operations.kind[highest as usize] != GET)).collect()
     }
 }
 

@@ -1,4 +1,4 @@
-//! Beginnings and ends in the order of time.
+//! Invocations and completions in real-time order.
 
 use super::{Operations, NEVER};
 

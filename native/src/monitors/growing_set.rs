@@ -1,12 +1,14 @@
-//! A set that only grows: `ADD` adds an element, `LOOK` answers with all of them, in any order.
+//! Linearizability monitor for a grow-only set: `ADD` inserts an element and `LOOK` returns all, in any order.
 //!
-//! Whoever sees more comes later. So who saw k elements has rank 2k, and who added one comes right before the first who saw
-//! it, or after everybody if nobody did. Where several added an element, that is the one who began first; the others may
-//! come at any time, but not before somebody who did not see it.
+//! Reads are ordered by size: a read of k elements has rank 2k. An add goes directly before the first read that
+//! contains its element, or last if there is no such read. If several operations add the same element, this applies to
+//! the one invoked first. The others may go anywhere after the reads that lack the element.
+//!
+//! Cost: O(operations + total length of the results).
 
 use super::events::{events, Event};
-use super::lists::Shown;
-use super::ranks::{by_rank, Reversed};
+use super::lists::Collection;
+use super::ranks::{order_by_rank, Inversion};
 use super::{Decision, Operations, NEVER};
 
 pub const ADD: u8 = 0;
@@ -21,8 +23,8 @@ pub struct GrowingSet {
     looks: u32,
 }
 
-impl Shown for GrowingSet {
-    const SHOWS: u8 = LOOK;
+impl Collection for GrowingSet {
+    const READ_KIND: u8 = LOOK;
 
     fn add(&mut self, _: u8, element: u32) {
         let element = element as usize;
@@ -31,7 +33,7 @@ impl Shown for GrowingSet {
         self.elements[element] = 1;
     }
 
-    fn is(&mut self, elements: &[u32]) -> bool {
+    fn has_elements(&mut self, elements: &[u32]) -> bool {
         self.looks += 1;
         let look = self.looks + 1;
         let mut is_new = |&each: &u32| {
@@ -43,7 +45,7 @@ impl Shown for GrowingSet {
 
 pub fn decide(operations: &Operations) -> Decision {
     let mut set = Sizes::new(operations);
-    set.see().and_then(|()| set.order()).map_or_else(Decision::core, Decision::Order)
+    set.check_inclusion().and_then(|()| set.order()).map_or_else(Decision::core, Decision::Order)
 }
 
 struct Sizes<'a> {
@@ -58,27 +60,27 @@ struct Sizes<'a> {
 
 impl<'a> Sizes<'a> {
     fn new(operations: &'a Operations) -> Self {
-        let adds = || (0..operations.len()).rev().filter(|&each| operations.deed[each] == ADD);
+        let adds = || (0..operations.len()).rev().filter(|&each| operations.kind[each] == ADD);
         let count = adds().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
         let mut adder = vec![NEVER; count];
         adds().for_each(|each| adder[operations.first[each] as usize] = each as u32);
         Self { operations, adder, seen: vec![NEVER; count], most: 0 }
     }
 
-    fn told(&self) -> impl Iterator<Item = usize> + 'a {
+    fn completed(&self) -> impl Iterator<Item = usize> + 'a {
         let operations = self.operations;
         (0..operations.len()).filter(|&each| !operations.is_pending(each))
     }
 
     fn size(&self, look: u32) -> u32 {
-        self.operations.lists.of(self.operations.answer[look as usize]).len() as u32
+        self.operations.lists.of(self.operations.result[look as usize]).len() as u32
     }
 
     /// Checks that each read contains all smaller reads. Returns the conflicting reads otherwise.
-    fn see(&mut self) -> Result<(), Vec<u32>> {
+    fn check_inclusion(&mut self) -> Result<(), Vec<u32>> {
         let mut first = vec![NEVER; self.operations.lists.len()];
-        for look in self.told().filter(|&each| self.operations.deed[each] == LOOK) {
-            let first = &mut first[self.operations.answer[look] as usize];
+        for look in self.completed().filter(|&each| self.operations.kind[each] == LOOK) {
+            let first = &mut first[self.operations.result[look] as usize];
             *first = (*first).min(look as u32);
         }
         let mut looks: Vec<u32> = first.into_iter().filter(|&look| look != NEVER).collect();
@@ -86,7 +88,7 @@ impl<'a> Sizes<'a> {
         let (mut before, mut met) = (None, self.adder.clone()); // each element's last reader, or its adder
         for look in looks {
             let mut again = 0;
-            for &element in self.operations.lists.of(self.operations.answer[look as usize]) {
+            for &element in self.operations.lists.of(self.operations.result[look as usize]) {
                 let known = met.get_mut(element as usize).filter(|last| ![NEVER, look].contains(last));
                 *known.ok_or_else(|| vec![look])? = look;
                 match &mut self.seen[element as usize] {
@@ -103,8 +105,8 @@ impl<'a> Sizes<'a> {
     }
 
     fn order(&self) -> Result<Vec<u32>, Vec<u32>> {
-        by_rank(self.operations, &self.ranks(), 2 * self.most as usize + 2).map_err(|Reversed(first, second)| {
-            let unseen = [first, second].iter().all(|&each| self.operations.deed[each as usize] == ADD);
+        order_by_rank(self.operations, &self.ranks(), 2 * self.most as usize + 2).map_err(|Inversion(first, second)| {
+            let unseen = [first, second].iter().all(|&each| self.operations.kind[each as usize] == ADD);
             let witness = unseen.then(|| self.seen[self.operations.first[second as usize] as usize]);
             [first, second].into_iter().chain(witness).collect()
         })
@@ -126,7 +128,7 @@ impl<'a> Sizes<'a> {
     fn rank(&self, each: u32, reached: u32) -> u32 {
         let (number, element) = (each as usize, self.operations.first[each as usize] as usize);
         let is_pending = self.operations.is_pending(number);
-        if self.operations.deed[number] == LOOK {
+        if self.operations.kind[number] == LOOK {
             return if is_pending { NEVER } else { 2 * self.size(each) };
         }
         match self.seen[element] {

@@ -6,7 +6,7 @@ use std::mem::{replace, take};
 use std::sync::Arc;
 
 use super::lists::Lists;
-use super::{Algorithm, Decision, Operations, NEVER, UNTOLD};
+use super::{Algorithm, Decision, Operations, NEVER, UNKNOWN};
 use crate::parted::parted;
 
 /// All operations of a history, including failed ones, as integer columns in invocation order.
@@ -16,10 +16,10 @@ use crate::parted::parted;
 pub struct History<'a> {
     /// The index of each operation's object.
     pub object: &'a [i32],
-    pub deed: &'a [u8],
+    pub kind: &'a [u8],
     pub first: &'a [i32],
     pub second: &'a [i32],
-    pub answer: &'a [i32],
+    pub result: &'a [i32],
     /// The position of each invocation in real-time order. All positions are distinct.
     pub began: &'a [i64],
     /// The position of each completion, or -1 if pending.
@@ -43,9 +43,9 @@ pub enum Verdict {
         event: u32,
         core: Vec<u32>,
     },
-    Open,
+    Undecided,
     /// The monitor produced an order that failed validation.
-    Wrong,
+    InvalidOrder,
 }
 
 /// Returns a verdict for each object. The earliest refutation holds the history's first impossible event.
@@ -59,14 +59,14 @@ pub fn decide(history: &History, objects: usize, algorithm: Algorithm) -> Vec<Ve
         .collect()
 }
 
-fn verdict(history: &History, rows: &[u32], (decide, explains): Algorithm, codes: &mut Codes) -> Verdict {
-    let (operations, kept) = history.until(i64::MAX, rows, codes);
-    let told = |numbers: Vec<u32>| numbers.into_iter().map(|each| kept[each as usize]).collect();
+fn verdict(history: &History, rows: &[u32], (decide, is_valid_order): Algorithm, codes: &mut Codes) -> Verdict {
+    let (operations, selected) = history.until(i64::MAX, rows, codes);
+    let to_rows = |numbers: Vec<u32>| numbers.into_iter().map(|each| selected[each as usize]).collect();
     match decide(&operations) {
-        Decision::Order(order) if !explains(&operations, &order) => Verdict::Wrong,
-        Decision::Order(order) => Verdict::Order(told(order)),
-        Decision::Core(core) => first_impossible(history, rows, decide, codes, told(core)),
-        Decision::Open => Verdict::Open,
+        Decision::Order(order) if !is_valid_order(&operations, &order) => Verdict::InvalidOrder,
+        Decision::Order(order) => Verdict::Order(to_rows(order)),
+        Decision::Core(core) => first_impossible(history, rows, decide, codes, to_rows(core)),
+        Decision::Undecided => Verdict::Undecided,
     }
 }
 
@@ -90,10 +90,12 @@ fn first_impossible(
     while low < high {
         let guess = guesses.find(|guess| (low..high).contains(guess));
         let middle = guess.unwrap_or((low + high) / 2);
-        let (operations, kept) = history.until(history.ended[ends[middle] as usize], rows, codes);
+        let (operations, selected) = history.until(history.ended[ends[middle] as usize], rows, codes);
         match decide(&operations) {
-            Decision::Core(found) => (core, high) = (found.iter().map(|&each| kept[each as usize]).collect(), middle),
-            Decision::Open if guess.is_some() => {}
+            Decision::Core(found) => {
+                (core, high) = (found.iter().map(|&each| selected[each as usize]).collect(), middle)
+            }
+            Decision::Undecided if guess.is_some() => {}
             _ => low = middle + 1,
         }
     }
@@ -106,20 +108,21 @@ impl History<'_> {
         let ended = |row: u32| Some(self.ended[row as usize]).filter(|&end| end >= 0 && end <= place);
         let counts =
             |&row: &u32| self.began[row as usize] <= place && !(self.failed[row as usize] && ended(row).is_some());
-        let kept: Vec<u32> = rows.iter().copied().filter(counts).collect();
-        codes.forget();
+        let selected: Vec<u32> = rows.iter().copied().filter(counts).collect();
+        codes.next_object();
         let mut operations = Operations {
-            deed: kept.iter().map(|&row| self.deed[row as usize]).collect(),
-            first: kept.iter().map(|&row| codes.told(self.first[row as usize])).collect(),
-            second: kept.iter().map(|&row| codes.told(self.second[row as usize])).collect(),
+            kind: selected.iter().map(|&row| self.kind[row as usize]).collect(),
+            first: selected.iter().map(|&row| codes.encode(self.first[row as usize])).collect(),
+            second: selected.iter().map(|&row| codes.encode(self.second[row as usize])).collect(),
             size: self.size,
             ..Operations::default()
         };
-        let answer = |&row: &u32| if ended(row).is_some() { codes.told(self.answer[row as usize]) } else { UNTOLD };
-        operations.answer = kept.iter().map(answer).collect();
-        (operations.began, operations.ended) = places(kept.iter().map(|&row| (self.began[row as usize], ended(row))));
+        let result = |&row: &u32| if ended(row).is_some() { codes.encode(self.result[row as usize]) } else { UNKNOWN };
+        operations.result = selected.iter().map(result).collect();
+        (operations.began, operations.ended) =
+            places(selected.iter().map(|&row| (self.began[row as usize], ended(row))));
         operations.lists = Arc::new(take(&mut codes.lists));
-        (operations, kept)
+        (operations, selected)
     }
 }
 
@@ -164,28 +167,28 @@ impl<'a> Codes<'a> {
     }
 
     /// Starts a new object, in which only null has a code.
-    fn forget(&mut self) {
+    fn next_object(&mut self) {
         (self.object, self.values) = (self.object + 1, 1);
         self.of_values[0] = (self.object, 0);
     }
 
-    fn told(&mut self, value: i32) -> u32 {
+    fn encode(&mut self, value: i32) -> u32 {
         if value < 0 {
             return (-1 - value) as u32;
         }
         let Self { of_values, of_lists, object, values, known: (elements, starts), lists } = self;
         let count = of_values.len();
-        let mut code = |value: i32| once(&mut of_values[value as usize], *object, || replace(values, *values + 1));
+        let mut code = |value: i32| code_once(&mut of_values[value as usize], *object, || replace(values, *values + 1));
         let Some(list) = (value as usize).checked_sub(count) else { return code(value) };
         let elements = &elements[starts[list] as usize..starts[list + 1] as usize];
-        once(&mut of_lists[list], *object, || lists.push(elements.iter().copied().map(code)))
+        code_once(&mut of_lists[list], *object, || lists.push(elements.iter().copied().map(code)))
     }
 }
 
 /// Returns an entry's code in `object`, assigning a new one on its first use there.
-fn once(met: &mut (u32, u32), object: u32, new: impl FnOnce() -> u32) -> u32 {
-    if met.0 != object {
-        *met = (object, new());
+fn code_once(entry: &mut (u32, u32), object: u32, new: impl FnOnce() -> u32) -> u32 {
+    if entry.0 != object {
+        *entry = (object, new());
     }
-    met.1
+    entry.1
 }

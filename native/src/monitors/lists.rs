@@ -22,9 +22,9 @@ impl Lists {
         self.starts.len() - 1
     }
 
-    pub fn of(&self, answer: u32) -> &[u32] {
-        let answer = answer as usize;
-        &self.elements[self.starts[answer] as usize..self.starts[answer + 1] as usize]
+    pub fn of(&self, result: u32) -> &[u32] {
+        let result = result as usize;
+        &self.elements[self.starts[result] as usize..self.starts[result + 1] as usize]
     }
     /// Adds a list and returns its index.
     pub fn push(&mut self, elements: impl IntoIterator<Item = u32>) -> u32 {
@@ -35,36 +35,36 @@ impl Lists {
 }
 
 /// A sequential model of a collection that is read as a whole.
-pub trait Shown: Default {
+pub trait Collection: Default {
     /// The kind of operation that returns all elements. All other kinds return null.
-    const SHOWS: u8;
-    fn add(&mut self, deed: u8, element: u32);
-    fn is(&mut self, elements: &[u32]) -> bool;
+    const READ_KIND: u8;
+    fn add(&mut self, kind: u8, element: u32);
+    fn has_elements(&mut self, elements: &[u32]) -> bool;
 }
 
 /// Adapts a `Collection` to `Object`. Caches the latest result, so that equal reads are compared only once.
 #[derive(Default)]
-pub struct Showing<Held> {
-    held: Held,
+pub struct CollectionObject<Inner> {
+    inner: Inner,
     latest: Option<u32>,
 }
 
-impl<Held: Shown> Object for Showing<Held> {
-    fn answer(&mut self, deed: u8, first: u32, _: u32) -> Option<u32> {
-        self.held.add(deed, first);
+impl<Inner: Collection> Object for CollectionObject<Inner> {
+    fn apply(&mut self, kind: u8, first: u32, _: u32) -> Option<u32> {
+        self.inner.add(kind, first);
         self.latest = None;
         Some(NULL)
     }
 
-    fn does(&mut self, operations: &Operations, each: usize) -> bool {
-        let (deed, answer) = (operations.deed[each], operations.answer[each]);
-        if deed != Held::SHOWS {
-            let said = self.answer(deed, operations.first[each], 0);
-            return operations.may_answer(each, said);
+    fn replay(&mut self, operations: &Operations, each: usize) -> bool {
+        let (kind, result) = (operations.kind[each], operations.result[each]);
+        if kind != Inner::READ_KIND {
+            let returned = self.apply(kind, operations.first[each], 0);
+            return operations.result_matches(each, returned);
         }
         let is_pending = operations.is_pending(each);
-        let is_so = is_pending || self.latest == Some(answer) || self.held.is(operations.lists.of(answer));
-        self.latest = Some(answer);
-        is_so
+        let matches = is_pending || self.latest == Some(result) || self.inner.has_elements(operations.lists.of(result));
+        self.latest = Some(result);
+        matches
     }
 }

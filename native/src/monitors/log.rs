@@ -1,13 +1,16 @@
-//! A log: `APPEND` puts an entry at the end and answers its offset, `READ` answers the entry at an offset, or null.
+//! Linearizability monitor for a log: `APPEND` returns the entry's offset and `READ` returns an entry or null.
 //!
-//! The append of entry k has rank 2k + 1. Whoever read it comes later, and whoever found nothing there earlier; both as early as
-//! what had ended before they began allows. Entries that nobody is known to have appended are by those who never heard their
-//! answer: by one who gave what was read, or else the lowest by the earliest.
+//! The append of entry k has rank 2k + 1. Reads of that entry come later, and reads that found the offset empty come
+//! earlier, each as early as real-time order allows. An offset that no completed append returned is assigned to a
+//! pending append: one with the value that was read there, or else the lowest offset to the earliest append. If this
+//! assignment is ambiguous and leads to a conflict, the history is left undecided.
+//!
+//! Cost: O(operations).
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::events::{events, Event};
-use super::ranks::{by_rank, Reversed};
+use super::ranks::{order_by_rank, Inversion};
 use super::{Decision, Object, Operations, NEVER, NULL};
 
 pub const APPEND: u8 = 0;
@@ -17,8 +20,8 @@ pub const READ: u8 = 1;
 pub struct Log(Vec<u32>);
 
 impl Object for Log {
-    fn answer(&mut self, deed: u8, first: u32, _: u32) -> Option<u32> {
-        if deed == READ {
+    fn apply(&mut self, kind: u8, first: u32, _: u32) -> Option<u32> {
+        if kind == READ {
             return Some(self.0.get(first as usize).copied().unwrap_or(NULL));
         }
         self.0.push(first);
@@ -41,29 +44,29 @@ struct Entries<'a> {
 
 impl<'a> Entries<'a> {
     fn of(operations: &'a Operations) -> Result<Self, Decision> {
-        let appends = operations.deed.iter().filter(|&&deed| deed == APPEND).count();
-        let shown = |&each: &usize| shows(operations, each).map_or(0, |offset| offset as usize + 1);
-        let most = (0..operations.len()).rev().max_by_key(shown);
-        let count = most.map_or(0, |each| shown(&each));
+        let appends = operations.kind.iter().filter(|&&kind| kind == APPEND).count();
+        let lengths = |&each: &usize| entry_offset(operations, each).map_or(0, |offset| offset as usize + 1);
+        let most = (0..operations.len()).rev().max_by_key(lengths);
+        let count = most.map_or(0, |each| lengths(&each));
         if count > appends {
             return Err(Decision::core(most.into_iter().map(|each| each as u32).collect()));
         }
         let mut this = Self { operations, adder: vec![NEVER; count], reader: vec![NEVER; count], is_guess: false };
-        this.place()?;
-        this.read()?;
-        this.guess()?;
+        this.assign_completed()?;
+        this.check_reads()?;
+        this.assign_pending()?;
         Ok(this)
     }
 
-    fn told(&self, deed: u8) -> impl Iterator<Item = (u32, usize)> + 'a {
+    fn with_offsets(&self, kind: u8) -> impl Iterator<Item = (u32, usize)> + 'a {
         let operations = self.operations;
-        let mine = (0..operations.len()).filter(move |&each| operations.deed[each] == deed);
-        mine.filter_map(|each| Some((each as u32, shows(operations, each)? as usize)))
+        let mine = (0..operations.len()).filter(move |&each| operations.kind[each] == kind);
+        mine.filter_map(|each| Some((each as u32, entry_offset(operations, each)? as usize)))
     }
 
     /// Assigns each completed append to the offset that it returned.
-    fn place(&mut self) -> Result<(), Decision> {
-        for (each, offset) in self.told(APPEND) {
+    fn assign_completed(&mut self) -> Result<(), Decision> {
+        for (each, offset) in self.with_offsets(APPEND) {
             let before = std::mem::replace(&mut self.adder[offset], each);
             if before != NEVER {
                 return Err(Decision::core(vec![before, each]));
@@ -73,14 +76,14 @@ impl<'a> Entries<'a> {
     }
 
     /// Checks that all reads of an offset agree with each other and with its append.
-    fn read(&mut self) -> Result<(), Decision> {
-        let Operations { first, answer, .. } = self.operations;
-        for (each, offset) in self.told(READ) {
+    fn check_reads(&mut self) -> Result<(), Decision> {
+        let Operations { first, result, .. } = self.operations;
+        for (each, offset) in self.with_offsets(READ) {
             let (adder, reader) = (self.adder[offset], self.reader[offset]);
-            let known = [(adder, first), (reader, answer)].into_iter().find(|&(by, _)| by != NEVER);
+            let known = [(adder, first), (reader, result)].into_iter().find(|&(by, _)| by != NEVER);
             match known {
                 None => self.reader[offset] = each,
-                Some((by, told)) if told[by as usize] != answer[each as usize] => {
+                Some((by, values)) if values[by as usize] != result[each as usize] => {
                     return Err(Decision::core(vec![by, each]));
                 }
                 Some(_) => {}
@@ -90,22 +93,23 @@ impl<'a> Entries<'a> {
     }
 
     /// Assigns pending appends to the remaining offsets.
-    fn guess(&mut self) -> Result<(), Decision> {
+    fn assign_pending(&mut self) -> Result<(), Decision> {
         let operations = self.operations;
         let pending =
-            || (0..operations.len()).filter(|&each| operations.deed[each] == APPEND && operations.is_pending(each));
+            || (0..operations.len()).filter(|&each| operations.kind[each] == APPEND && operations.is_pending(each));
         let mut by_value: BTreeMap<u32, VecDeque<u32>> = BTreeMap::new();
         pending().for_each(|each| by_value.entry(operations.first[each]).or_default().push_back(each as u32));
         let mut taken = vec![false; operations.len()];
         for offset in (0..self.adder.len()).filter(|&offset| self.reader[offset] != NEVER) {
-            let value = operations.answer[self.reader[offset] as usize];
+            let value = operations.result[self.reader[offset] as usize];
             let Some(adder) = by_value.get_mut(&value).and_then(VecDeque::pop_front) else {
-                return Err(Decision::core(self.all_about(value)));
+                return Err(Decision::core(self.operations_on(value)));
             };
             (self.adder[offset], taken[adder as usize]) = (adder, true);
         }
-        let read = |&offset: &usize| self.reader[offset] != NEVER;
-        let mut values = (0..self.adder.len()).filter(read).map(|offset| operations.first[self.adder[offset] as usize]);
+        let was_read = |&offset: &usize| self.reader[offset] != NEVER;
+        let mut values =
+            (0..self.adder.len()).filter(was_read).map(|offset| operations.first[self.adder[offset] as usize]);
         self.is_guess = values.any(|value| !by_value[&value].is_empty());
         let mut left = pending().filter(|&each| !taken[each]);
         for adder in self.adder.iter_mut().filter(|adder| **adder == NEVER) {
@@ -115,38 +119,38 @@ impl<'a> Entries<'a> {
     }
 
     /// Returns the completed appends of `value`, and the reads of it at offsets that no append returned.
-    fn all_about(&self, value: u32) -> Vec<u32> {
-        let appends = self.told(APPEND).map(|(each, _)| each);
+    fn operations_on(&self, value: u32) -> Vec<u32> {
+        let appends = self.with_offsets(APPEND).map(|(each, _)| each);
         let appends = appends.filter(|&each| self.operations.first[each as usize] == value);
         let readers = self.reader.iter().copied().filter(|&each| each != NEVER);
-        appends.chain(readers.filter(|&each| self.operations.answer[each as usize] == value)).collect()
+        appends.chain(readers.filter(|&each| self.operations.result[each as usize] == value)).collect()
     }
 
     fn order(&self) -> Result<Decision, Decision> {
         let operations = self.operations;
         let mut rank = vec![NEVER; operations.len()];
         (0..).zip(&self.adder).for_each(|(offset, &each)| rank[each as usize] = 2 * offset + 1);
-        let mut why: Vec<u32> = (0..operations.len() as u32).collect(); // the operation that forces each rank
+        let mut cause: Vec<u32> = (0..operations.len() as u32).collect(); // the operation that forces each rank
         let mut reached = (0, 0);
         for event in events(operations) {
             match event {
-                Event::Ends(each) => reached = reached.max((rank[each as usize], why[each as usize])),
+                Event::Ends(each) => reached = reached.max((rank[each as usize], cause[each as usize])),
                 Event::Begins(each)
-                    if operations.deed[each as usize] == READ && !operations.is_pending(each as usize) =>
+                    if operations.kind[each as usize] == READ && !operations.is_pending(each as usize) =>
                 {
                     let number = each as usize;
-                    let least = shows(operations, number).map_or(0, |offset| 2 * offset + 2);
-                    (rank[number], why[number]) = (least, each).max(reached);
-                    if operations.answer[number] == NULL && rank[number] > 2 * operations.first[number] {
-                        return Err(Decision::core(vec![why[number], each]));
+                    let least = entry_offset(operations, number).map_or(0, |offset| 2 * offset + 2);
+                    (rank[number], cause[number]) = (least, each).max(reached);
+                    if operations.result[number] == NULL && rank[number] > 2 * operations.first[number] {
+                        return Err(Decision::core(vec![cause[number], each]));
                     }
                 }
                 Event::Begins(_) => {}
             }
         }
-        by_rank(operations, &rank, 2 * self.adder.len() + 1)
+        order_by_rank(operations, &rank, 2 * self.adder.len() + 1)
             .map(Decision::Order)
-            .map_err(|Reversed(first, second)| self.core(why[first as usize], second, rank[second as usize] / 2))
+            .map_err(|Inversion(first, second)| self.core(cause[first as usize], second, rank[second as usize] / 2))
     }
 
     /// Explains an inversion: `first` proves an entry at or after `offset`, but completed before `second` began.
@@ -156,23 +160,25 @@ impl<'a> Entries<'a> {
             return Decision::core(vec![first, second]);
         }
         if reader != NEVER && !self.is_guess {
-            let value = operations.answer[reader as usize];
-            return Decision::core([self.all_about(value), vec![first]].concat());
+            let value = operations.result[reader as usize];
+            return Decision::core([self.operations_on(value), vec![first]].concat());
         }
         if self.reader.iter().any(|&each| each != NEVER) {
-            return Decision::Open;
+            return Decision::Undecided;
         }
-        let later = self.told(APPEND).filter(|&(_, offset)| Some(offset as u32) > shows(operations, first as usize));
+        let later = self
+            .with_offsets(APPEND)
+            .filter(|&(_, offset)| Some(offset as u32) > entry_offset(operations, first as usize));
         Decision::core(later.map(|(each, _)| each).take_while(|&each| each < second).chain([first]).collect())
     }
 }
 
 /// Returns the offset at which an operation proves that there is an entry, if any.
-fn shows(operations: &Operations, each: usize) -> Option<u32> {
-    let (first, answer) = (operations.first[each], operations.answer[each]);
-    match operations.deed[each] {
+fn entry_offset(operations: &Operations, each: usize) -> Option<u32> {
+    let (first, result) = (operations.first[each], operations.result[each]);
+    match operations.kind[each] {
         _ if operations.is_pending(each) => None,
-        APPEND => Some(answer),
-        _ => Some(first).filter(|_| answer != NULL),
+        APPEND => Some(result),
+        _ => Some(first).filter(|_| result != NULL),
     }
 }

@@ -9,27 +9,27 @@ use std::sync::Arc;
 pub mod appends;
 pub mod arrangement;
 pub mod bag;
-pub mod cell;
 pub mod chains;
 pub mod containers;
 pub mod counter;
+pub mod duplicate_appends;
+pub mod duplicate_writes;
 pub mod events;
+pub mod failed_cas;
 pub mod growing_set;
 pub mod history;
 pub mod lists;
 pub mod log;
-pub mod namesakes;
 pub mod permits;
 pub mod priority_queue;
 pub mod queue;
 pub mod ranks;
-pub mod refusals;
 pub mod register;
-pub mod rewrites;
+pub mod register_ops;
 pub mod stack;
 pub mod tickets;
 pub mod unique_ids;
-pub mod written_once;
+pub mod unique_writes;
 pub mod zones;
 
 /// A monitor, and the function that validates its linearizations by replay.
@@ -37,25 +37,25 @@ pub type Algorithm = (fn(&Operations) -> Decision, fn(&Operations, &[u32]) -> bo
 
 /// All monitors by name.
 pub const ALGORITHMS: &[(&str, Algorithm)] = &[
-    ("register", (register::decide, explains::<cell::Cell>)),
-    ("appends", (appends::decide, explains::<lists::Showing<appends::Appends>>)),
-    ("counter", (counter::decide, explains::<counter::Counter>)),
-    ("growing-set", (growing_set::decide, explains::<lists::Showing<growing_set::GrowingSet>>)),
-    ("log", (log::decide, explains::<log::Log>)),
-    ("permits", (permits::decide, explains::<permits::Taken>)),
-    ("texts", (appends::decide, explains::<lists::Showing<appends::Appends>>)),
-    ("bag", (bag::decide, explains::<containers::Pool>)),
-    ("priority-queue", (priority_queue::decide, explains::<containers::Pool>)),
-    ("queue", (queue::decide, explains::<queue::Queue>)),
-    ("stack", (stack::decide, explains::<stack::Stack>)),
-    ("tickets", (tickets::decide, explains::<tickets::Tickets>)),
-    ("unique-ids", (unique_ids::decide, explains::<unique_ids::UniqueIds>)),
+    ("register", (register::decide, is_valid_order::<register_ops::Register>)),
+    ("appends", (appends::decide, is_valid_order::<lists::CollectionObject<appends::Appends>>)),
+    ("counter", (counter::decide, is_valid_order::<counter::Counter>)),
+    ("growing-set", (growing_set::decide, is_valid_order::<lists::CollectionObject<growing_set::GrowingSet>>)),
+    ("log", (log::decide, is_valid_order::<log::Log>)),
+    ("permits", (permits::decide, is_valid_order::<permits::Taken>)),
+    ("texts", (appends::decide, is_valid_order::<lists::CollectionObject<appends::Appends>>)),
+    ("bag", (bag::decide, is_valid_order::<containers::Pool>)),
+    ("priority-queue", (priority_queue::decide, is_valid_order::<containers::Pool>)),
+    ("queue", (queue::decide, is_valid_order::<queue::Queue>)),
+    ("stack", (stack::decide, is_valid_order::<stack::Stack>)),
+    ("tickets", (tickets::decide, is_valid_order::<tickets::Tickets>)),
+    ("unique-ids", (unique_ids::decide, is_valid_order::<unique_ids::UniqueIds>)),
 ];
 
 /// The completion position of a pending operation. Also marks a missing index.
 pub const NEVER: u32 = u32::MAX;
 /// The result of a pending operation. Also marks a missing value.
-pub const UNTOLD: u32 = u32::MAX;
+pub const UNKNOWN: u32 = u32::MAX;
 /// The code of null.
 pub const NULL: u32 = 0;
 
@@ -63,12 +63,12 @@ pub const NULL: u32 = 0;
 #[derive(Clone, Debug, Default)]
 pub struct Operations {
     /// The kind of each operation, as a constant of the monitor.
-    pub deed: Vec<u8>,
+    pub kind: Vec<u8>,
     /// The encoded arguments. Value codes are dense.
     pub first: Vec<u32>,
     pub second: Vec<u32>,
     /// The encoded result, or UNKNOWN if pending.
-    pub answer: Vec<u32>,
+    pub result: Vec<u32>,
     /// The position of each invocation in real-time order, from 1. Invocations and completions never share one.
     pub began: Vec<u32>,
     /// The position of each completion, or NEVER if pending.
@@ -81,11 +81,11 @@ pub struct Operations {
 
 impl Operations {
     pub fn len(&self) -> usize {
-        self.deed.len()
+        self.kind.len()
     }
 
     pub fn is_empty(&self) -> bool {
-        self.deed.is_empty()
+        self.kind.is_empty()
     }
 
     pub fn is_pending(&self, operation: usize) -> bool {
@@ -93,8 +93,8 @@ impl Operations {
     }
 
     /// Returns whether `result` matches the recorded one. A pending operation matches any, and None matches nothing.
-    pub fn may_answer(&self, operation: usize, answer: Option<u32>) -> bool {
-        answer.is_some_and(|answer| self.is_pending(operation) || answer == self.answer[operation])
+    pub fn result_matches(&self, operation: usize, result: Option<u32>) -> bool {
+        result.is_some_and(|result| self.is_pending(operation) || result == self.result[operation])
     }
 
     /// Returns the position of the last event.
@@ -105,14 +105,14 @@ impl Operations {
 
     /// Returns the operations with these indices.
     pub fn only(&self, numbers: &[u32]) -> Operations {
-        fn of<Thing: Copy>(column: &[Thing], numbers: &[u32]) -> Vec<Thing> {
+        fn of<Item: Copy>(column: &[Item], numbers: &[u32]) -> Vec<Item> {
             numbers.iter().map(|&each| column[each as usize]).collect()
         }
         Operations {
-            deed: of(&self.deed, numbers),
+            kind: of(&self.kind, numbers),
             first: of(&self.first, numbers),
             second: of(&self.second, numbers),
-            answer: of(&self.answer, numbers),
+            result: of(&self.result, numbers),
             began: of(&self.began, numbers),
             ended: of(&self.ended, numbers),
             lists: self.lists.clone(),
@@ -130,7 +130,7 @@ pub enum Decision {
     /// the other operations are limited to those on the same elements and the pending ones.
     Core(Vec<u32>),
     /// The monitor does not apply: values repeat, or the effect of a pending operation is ambiguous.
-    Open,
+    Undecided,
 }
 
 impl Decision {
@@ -145,24 +145,24 @@ impl Decision {
 /// A sequential model, used to validate every linearization.
 pub trait Object: Default {
     /// Applies a call and returns its result, or None if it is impossible or would block.
-    fn answer(&mut self, deed: u8, first: u32, second: u32) -> Option<u32>;
+    fn apply(&mut self, kind: u8, first: u32, second: u32) -> Option<u32>;
 
     /// Applies an operation and returns whether its recorded result matches. Models that return lists override this.
-    fn does(&mut self, operations: &Operations, each: usize) -> bool {
-        let answer = self.answer(operations.deed[each], operations.first[each], operations.second[each]);
-        operations.may_answer(each, answer)
+    fn replay(&mut self, operations: &Operations, each: usize) -> bool {
+        let result = self.apply(operations.kind[each], operations.first[each], operations.second[each]);
+        operations.result_matches(each, result)
     }
 }
 
 /// Returns whether `order` contains each completed operation once, respects real time and matches all results.
 /// O(operations).
-pub fn explains<O: Object>(operations: &Operations, order: &[u32]) -> bool {
+pub fn is_valid_order<O: Object>(operations: &Operations, order: &[u32]) -> bool {
     let mut left: Vec<bool> = vec![true; operations.len()];
     let (mut object, mut latest) = (O::default(), 0);
     order.iter().all(|&each| {
         let each = each as usize;
         let in_time = operations.ended[each] > latest;
         latest = latest.max(operations.began[each]);
-        std::mem::take(&mut left[each]) && in_time && object.does(operations, each)
+        std::mem::take(&mut left[each]) && in_time && object.replay(operations, each)
     }) && (0..operations.len()).all(|each| !left[each] || operations.is_pending(each))
 }

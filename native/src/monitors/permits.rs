@@ -1,14 +1,20 @@
-//! Permits, of which there are a few: `TAKE` answers 1 if it got one, and 0 if all were taken; `GIVE` answers 1 if it gave one
-//! back, and 0 if none was taken. One permit is a lock, or an element that a set has or has not: `LOOK` answers whether.
+//! Linearizability monitor for semaphores: `TAKE` acquires a permit, `GIVE` releases one, and both return success.
 //!
-//! Whoever changes something does so when it must: when it ends, or when somebody ends who needs it. Then the one that ends
-//! first goes first; those that never heard their answer are the last.
+//! With one permit the object is a lock, or one element of a set, and `look` returns whether the permit is taken.
+//!
+//! Greedy algorithm: a change takes effect as late as possible, either at its completion or when a completing operation
+//! needs it. In the second case the open operation that completes first is chosen, and pending ones last.
+//!
+//! With several permits, the choice of holders that explains a rejected take is a guess. If it leads to a conflict, the
+//! algorithm runs again without the rejected operations, and leaves the history undecided if that run succeeds.
+//!
+//! Cost: O(n log k) for n operations, k of them concurrent. A refutation needs a few passes.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::events::{events, Event};
-use super::ranks::by_rank;
+use super::ranks::order_by_rank;
 use super::{Decision, Object, Operations, NEVER};
 
 pub const TAKE: u8 = 0;
@@ -20,9 +26,9 @@ pub const LOOK: u8 = 2;
 pub struct Taken(u32, u32);
 
 impl Object for Taken {
-    fn answer(&mut self, deed: u8, _: u32, _: u32) -> Option<u32> {
+    fn apply(&mut self, kind: u8, _: u32, _: u32) -> Option<u32> {
         let Taken(taken, permits) = *self;
-        match deed {
+        match kind {
             TAKE if taken < permits => self.0 += 1,
             GIVE if taken > 0 => self.0 -= 1,
             LOOK => return Some(taken),
@@ -31,10 +37,10 @@ impl Object for Taken {
         Some(1)
     }
 
-    fn does(&mut self, operations: &Operations, each: usize) -> bool {
+    fn replay(&mut self, operations: &Operations, each: usize) -> bool {
         self.1 = operations.size;
-        let answer = self.answer(operations.deed[each], 0, 0);
-        operations.may_answer(each, answer)
+        let result = self.apply(operations.kind[each], 0, 0);
+        operations.result_matches(each, result)
     }
 }
 
@@ -46,14 +52,14 @@ pub fn decide(operations: &Operations) -> Decision {
         return Decision::Core(core(operations, &stuck));
     }
     match Permits::new(operations, false).run(NEVER, |_| true) {
-        Ok(()) => Decision::Open,
+        Ok(()) => Decision::Undecided,
         Err(stuck) => Decision::Core(core(operations, &stuck)),
     }
 }
 
 /// A dead end: when operation `at` completed, it needed an open operation of this kind and none was left.
 struct Stuck {
-    deed: u8,
+    kind: u8,
     at: u32,
 }
 
@@ -62,7 +68,7 @@ fn core(operations: &Operations, stuck: &Stuck) -> Vec<u32> {
     let end = operations.ended[stuck.at as usize];
     let begun = operations.began.partition_point(|&began| began < end);
     let is_known = |each: u32, from: usize| {
-        operations.deed[each as usize] == stuck.deed || each == stuck.at || each as usize >= from
+        operations.kind[each as usize] == stuck.kind || each == stuck.at || each as usize >= from
     };
     let is_possible = |last| {
         let is_known = |each| is_known(each, begun.saturating_sub(last));
@@ -102,7 +108,7 @@ impl<'a> Permits<'a> {
             match event {
                 Event::Begins(each) => self.begin(each, is_known(each)),
                 Event::Ends(each) if is_known(each) => {
-                    self.end(each, place).map_err(|deed| Stuck { deed, at: each })?
+                    self.end(each, place).map_err(|kind| Stuck { kind, at: each })?
                 }
                 Event::Ends(_) => {}
             }
@@ -112,23 +118,23 @@ impl<'a> Permits<'a> {
 
     fn begin(&mut self, each: u32, is_known: bool) {
         let number = each as usize;
-        if self.operations.deed[number] != LOOK && (!is_known || self.operations.answer[number] != 0) {
+        if self.operations.kind[number] != LOOK && (!is_known || self.operations.result[number] != 0) {
             let ended = if is_known { self.operations.ended[number] } else { NEVER };
-            self.open[self.operations.deed[number] as usize].push(Reverse((ended, each)));
+            self.open[self.operations.kind[number] as usize].push(Reverse((ended, each)));
         }
     }
 
     /// Applies a completing operation and any changes that it needs. Fails with the missing kind.
     fn end(&mut self, each: u32, place: u32) -> Result<(), u8> {
-        let (deed, has_changed) = (self.operations.deed[each as usize], self.operations.answer[each as usize] != 0);
-        if deed == LOOK || !has_changed {
-            return self.look(each, (deed == TAKE) != has_changed, place);
+        let (kind, has_changed) = (self.operations.kind[each as usize], self.operations.result[each as usize] != 0);
+        if kind == LOOK || !has_changed {
+            return self.look(each, (kind == TAKE) != has_changed, place);
         }
         if self.rank[each as usize] == NEVER {
-            if self.taken == self.extreme(deed == TAKE) {
-                self.change(1 - deed, place)?;
+            if self.taken == self.extreme(kind == TAKE) {
+                self.change(1 - kind, place)?;
             }
-            self.change(deed, place)?;
+            self.change(kind, place)?;
         }
         Ok(())
     }
@@ -159,18 +165,18 @@ impl<'a> Permits<'a> {
     }
 
     fn order(&self) -> Vec<u32> {
-        let order = by_rank(self.operations, &self.rank, 2 * self.changes as usize + 1);
-        order.unwrap_or_else(|_| unreachable!("each took effect while it was open"))
+        let order = order_by_rank(self.operations, &self.rank, 2 * self.changes as usize + 1);
+        order.unwrap_or_else(|_| unreachable!("each operation took effect while it was open"))
     }
 
-    fn change(&mut self, deed: u8, place: u32) -> Result<(), u8> {
-        let Reverse((_, each)) = self.open[deed as usize].pop().ok_or(deed)?;
+    fn change(&mut self, kind: u8, place: u32) -> Result<(), u8> {
+        let Reverse((_, each)) = self.open[kind as usize].pop().ok_or(kind)?;
         if self.taken == 0 || self.taken == self.operations.size {
             self.past[usize::from(self.taken > 0)] = (place, self.changes);
         }
         self.rank[each as usize] = 2 * self.changes + 1;
         self.changes += 1;
-        self.taken = if deed == TAKE { self.taken + 1 } else { self.taken - 1 };
+        self.taken = if kind == TAKE { self.taken + 1 } else { self.taken - 1 };
         Ok(())
     }
 }

@@ -1,16 +1,22 @@
-//! A register: who was seen by whom, in which order that can have been, and where refusals fit in.
+//! Linearizability monitor for a register with read, write, swap and compare-and-set.
+//!
+//! Matches reads with writes and orders them (`unique_writes`, or `duplicate_writes` if values repeat), then inserts
+//! the failed compare-and-set operations (`failed_cas`). Leaves the history undecided if the matching is too ambiguous,
+//! or if a failed `cas` fits only into a different order.
+//!
+//! Cost: O(operations) if written values are unique.
 
-use super::cell::is_absurd;
-use super::written_once::Values;
-use super::{refusals, rewrites, Decision, Operations};
+use super::register_ops::has_invalid_result;
+use super::unique_writes::UniqueWrites;
+use super::{duplicate_writes, failed_cas, Decision, Operations};
 
 pub fn decide(operations: &Operations) -> Decision {
-    if let Some(absurd) = (0..operations.len()).find(|&each| is_absurd(operations, each)) {
-        return Decision::Core(vec![absurd as u32]);
+    if let Some(invalid) = (0..operations.len()).find(|&each| has_invalid_result(operations, each)) {
+        return Decision::Core(vec![invalid as u32]);
     }
-    let Some(mut values) = Values::of(operations) else { return rewrites::decide(operations) };
+    let Some(mut values) = UniqueWrites::of(operations) else { return duplicate_writes::decide(operations) };
     match values.order() {
-        Ok(order) => refusals::placed(operations, order).map_or(Decision::Open, Decision::Order),
-        Err(core) => Decision::core(values.with_refused(core)),
+        Ok(order) => failed_cas::insert_failed_cas(operations, order).map_or(Decision::Undecided, Decision::Order),
+        Err(core) => Decision::core(values.with_failed_cas(core)),
     }
 }

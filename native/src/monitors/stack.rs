@@ -1,26 +1,30 @@
-//! Last in, first out.
+//! Linearizability monitor for a LIFO stack.
 //!
-//! An element can be below all others if it came and went at moments at which none of them is certainly inside, and if wherever
-//! somebody saw it, it was alone. What is left without it lies between the moments at which that happened. So elements are left
-//! out from the bottom to the top, and those contradict each other of which none can be at the bottom.
+//! An element can be at the bottom if it can be pushed and popped at moments when no other element is certainly
+//! present, and is alone whenever it is observed. The other elements must then fit between those moments. The algorithm
+//! removes elements from the bottom up. If none of the remaining elements can be at the bottom, they conflict.
+//!
+//! Precondition: each element is added at most once.
+//!
+//! Cost: O(n log n) for n operations.
 
 use super::containers::contents::{ADD, TAKE};
-use super::containers::{self, vain_moments, Clash, Contents, Element, Free, Kind, Nested, Pile};
+use super::containers::{self, empty_moments, Conflict, Contents, Discipline, Element, FreeMoments, NestedOrder, Pile};
 use super::{Decision, Object, Operations, NEVER, NULL};
 use crate::parted::parted;
 
-const STACK: Kind = Kind { order, due, because };
+const STACK: Discipline = Discipline { order, deadlines, evidence };
 
 /// The number of elements fetched in one batch. They are scattered in memory, and batching overlaps the cache misses.
-const AT_ONCE: usize = 256;
+const FETCH_BATCH_SIZE: usize = 256;
 
 /// The sequential model, with the top last.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Stack(Vec<u32>);
 
 impl Object for Stack {
-    fn answer(&mut self, deed: u8, element: u32, _: u32) -> Option<u32> {
-        match deed {
+    fn apply(&mut self, kind: u8, element: u32, _: u32) -> Option<u32> {
+        match kind {
             ADD => self.0.push(element),
             TAKE => return Some(self.0.pop().unwrap_or(NULL)),
             _ => return Some(self.0.last().copied().unwrap_or(NULL)),
@@ -33,12 +37,13 @@ pub fn decide(operations: &Operations) -> Decision {
     containers::decide(&STACK, operations)
 }
 
-fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
-    let mut nested = Nested::new(contents, vain_moments(contents, &mut Free::new(contents.moments.never()))?);
+fn order(contents: &Contents) -> Result<Vec<u32>, Conflict> {
+    let mut nested =
+        NestedOrder::new(contents, empty_moments(contents, &mut FreeMoments::new(contents.moments.never()))?);
     let elements = 0..contents.elements.len() as u32;
     let (lasting, brief): (Vec<u32>, Vec<u32>) = elements.partition(|&each| lasts(contents, each));
     let mut pile = Pile::new(contents, &lasting);
-    for some in pile.order(&lasting).map_err(|stuck| Clash::between(contents, stuck))?.chunks(AT_ONCE) {
+    for some in pile.order(&lasting).map_err(|stuck| Conflict::between(contents, stuck))?.chunks(FETCH_BATCH_SIZE) {
         let fetched: Vec<Element> = some.iter().map(|&each| contents.elements[each as usize]).collect();
         for (&each, element) in some.iter().zip(&fetched) {
             let mut row = row(element, contents.looks(each as usize), &pile.moments);
@@ -48,9 +53,9 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Clash> {
     }
     for each in brief {
         let element = &contents.elements[each as usize];
-        let shows = contents.shows(each).map(|(show, _)| show);
+        let observations = contents.observations(each).map(|(observer, _)| observer);
         let mut row: Vec<(u32, u32)> =
-            [element.adder].into_iter().chain(shows).map(|each| (element.taken.first, each)).collect();
+            [element.adder].into_iter().chain(observations).map(|each| (element.taken.first, each)).collect();
         nested.place(element, &mut row);
     }
     Ok(nested.order())
@@ -74,12 +79,12 @@ fn row(&Element { adder, taker, .. }: &Element, looks: &[u32], moments: &[u32]) 
 }
 
 /// Returns each element's latest possible deadline: it must be popped before an element below it is observed.
-fn due(contents: &Contents) -> Vec<u32> {
-    let sights = Sights::of(contents);
+fn deadlines(contents: &Contents) -> Vec<u32> {
+    let index = DeadlineIndex::of(contents);
     let due = |(each, element): (u32, &Element)| {
         let latest = |moments: Vec<u32>| moments.into_iter().max().unwrap_or(0);
         if element.taker == NEVER {
-            sights.after(contents, each).map(latest).min().unwrap_or(0)
+            index.after(contents, each).map(latest).min().unwrap_or(0)
         } else {
             0
         }
@@ -88,26 +93,26 @@ fn due(contents: &Contents) -> Vec<u32> {
 }
 
 /// Returns the observations that set the deadlines in `dues`, for every moment at which a push can have happened.
-fn because(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
-    let sights = Sights::of(contents);
-    let moments = dues.iter().flat_map(|&(_, each)| sights.after(contents, each)).flatten();
+fn evidence(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
+    let index = DeadlineIndex::of(contents);
+    let moments = dues.iter().flat_map(|&(_, each)| index.after(contents, each)).flatten();
     moments.filter_map(|moment| contents.moments.ends.get(moment as usize).copied()).collect()
 }
 
 /// For an element pushed at each moment, the deadline set by a pop or peek below it, or by an empty result.
-struct Sights {
+struct DeadlineIndex {
     taken: Vec<u32>,
     seen: Vec<u32>,
 }
 
-impl Sights {
+impl DeadlineIndex {
     fn of(contents: &Contents) -> Self {
-        Self { taken: next_sight(contents, false), seen: next_sight(contents, true) }
+        Self { taken: next_observation(contents, false), seen: next_observation(contents, true) }
     }
 
     /// Returns, for the push and each peek of `element`, the deadline that each moment of its window would imply.
     fn after<'a>(&'a self, contents: &'a Contents, element: u32) -> impl Iterator<Item = Vec<u32>> + 'a {
-        let looks = contents.shows(element).map(|(_, window)| window);
+        let looks = contents.observations(element).map(|(_, window)| window);
         let last_look = looks.clone().last().map_or(0, |last| last.first); // until then, peeks may return it
         let next = move |moment: u32| if moment < last_look { &self.taken } else { &self.seen }[moment as usize];
         let added = contents.elements[element as usize].added;
@@ -116,16 +121,16 @@ impl Sights {
     }
 }
 
-fn next_sight(contents: &Contents, looks: bool) -> Vec<u32> {
+fn next_observation(contents: &Contents, looks: bool) -> Vec<u32> {
     let never = contents.moments.never();
-    let vain = contents.vain.iter().map(|&each| (0, contents.moments.windows[each as usize]));
-    let shows = (0..).zip(&contents.elements).flat_map(|(each, element)| {
-        let shows = contents.shows(each).filter(move |&(show, _)| looks || show == element.taker);
-        shows.map(|(_, window)| (element.added.last + 1, window))
+    let empty_takes = contents.empty_takes.iter().map(|&each| (0, contents.moments.windows[each as usize]));
+    let observations = (0..).zip(&contents.elements).flat_map(|(each, element)| {
+        let observations = contents.observations(each).filter(move |&(observer, _)| looks || observer == element.taker);
+        observations.map(|(_, window)| (element.added.last + 1, window))
     });
-    let by_end = vain.chain(shows).map(|(from, window)| (window.last as usize, (from, window.first)));
+    let by_end = empty_takes.chain(observations).map(|(from, window)| (window.last as usize, (from, window.first)));
     let (by_end, starts) = parted(by_end, never as usize);
-    let (mut found, mut free) = (vec![never; never as usize], Free::new(never));
+    let (mut found, mut free) = (vec![never; never as usize], FreeMoments::new(never));
     for (last, range) in (0..).zip(starts.windows(2)) {
         for &(from, before) in &by_end[range[0] as usize..range[1] as usize] {
             free.take(from, before, |moment| found[moment as usize] = last);

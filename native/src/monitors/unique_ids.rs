@@ -1,4 +1,6 @@
-//! Ids that are given out once: `TAKE` answers a new one.
+//! Linearizability monitor for an id generator: each `TAKE` must return a new id. Pending takes are ignored.
+//!
+//! Cost: O(operations).
 
 use super::{Decision, Object, Operations, NEVER};
 
@@ -9,30 +11,30 @@ pub const TAKE: u8 = 0;
 pub struct UniqueIds(Vec<bool>);
 
 impl Object for UniqueIds {
-    fn answer(&mut self, _: u8, _: u32, _: u32) -> Option<u32> {
+    fn apply(&mut self, _: u8, _: u32, _: u32) -> Option<u32> {
         None
     }
 
-    fn does(&mut self, operations: &Operations, each: usize) -> bool {
+    fn replay(&mut self, operations: &Operations, each: usize) -> bool {
         if operations.is_pending(each) {
             return true;
         }
-        let id = operations.answer[each] as usize;
+        let id = operations.result[each] as usize;
         self.0.resize(self.0.len().max(id + 1), false);
         !std::mem::replace(&mut self.0[id], true)
     }
 }
 
 pub fn decide(operations: &Operations) -> Decision {
-    let told = (0..operations.len() as u32).filter(|&each| !operations.is_pending(each as usize));
+    let completed = (0..operations.len() as u32).filter(|&each| !operations.is_pending(each as usize));
     let mut owner = vec![];
-    for each in told.clone() {
-        let id = operations.answer[each as usize] as usize;
+    for each in completed.clone() {
+        let id = operations.result[each as usize] as usize;
         owner.resize(owner.len().max(id + 1), NEVER);
         let before = std::mem::replace(&mut owner[id], each);
         if before != NEVER {
             return Decision::Core(vec![before, each]);
         }
     }
-    Decision::Order(told.collect())
+    Decision::Order(completed.collect())
 }

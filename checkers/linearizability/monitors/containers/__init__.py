@@ -4,33 +4,33 @@
 `native/src/monitors/containers/`.
 """
 
-from .both_orders import in_both
-from .clash import Clash
+from .both_orders import merge_orders
+from .conflict import Conflict
 from .contents import ADD, LOOK, TAKE, Contents, Element
-from .deciding import Discipline, decide, of_one
-from .free import Free
+from .earliest_end import EarliestEnd
+from .empty_takes import EmptyTakes, empty_moments
+from .free import FreeMoments
 from .moments import Window
-from .nested import Nested
+from .monitor import Discipline, completing_operations, decide
+from .nested import NestedOrder
 from .pile import Pile
-from .soonest import Soonest
-from .vain import Vain, vain_moments
 
 __all__ = [
     "ADD",
     "LOOK",
     "TAKE",
-    "Clash",
+    "Conflict",
     "Contents",
     "Discipline",
+    "EarliestEnd",
     "Element",
-    "Free",
-    "Nested",
+    "EmptyTakes",
+    "FreeMoments",
+    "NestedOrder",
     "Pile",
-    "Soonest",
-    "Vain",
     "Window",
+    "completing_operations",
     "decide",
-    "in_both",
-    "of_one",
-    "vain_moments",
+    "empty_moments",
+    "merge_orders",
 ]

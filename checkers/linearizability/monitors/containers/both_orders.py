@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from .moments import Window
 
 
-def in_both(orders: Sequence[Sequence[Window]]) -> tuple[list[int], tuple[int, int] | None]:
+def merge_orders(orders: Sequence[Sequence[Window]]) -> tuple[list[int], tuple[int, int] | None]:
     """Return an order consistent with both lists of windows, and a conflicting pair if there is no such order.
 
     In a conflicting pair (a, b), a precedes b in the first interval order and b precedes a in the second.

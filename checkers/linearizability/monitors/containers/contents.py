@@ -17,14 +17,14 @@ from .moments import Moments, Window
 ADD, TAKE, LOOK = range(3)
 
 
-class ElementClash(Exception):  # a result, not an error
+class ElementConflict(Exception):  # a result, not an error
     """Raised if the results about one element contradict each other. `core` holds those operations."""
 
     def __init__(self, *operations: int) -> None:
         self.core = Core(sorted(set(operations)))
 
 
-class Repeated(Exception):  # not an error: the search takes over
+class DuplicateElement(Exception):  # not an error: the search takes over
     """Raised if an element is null or is added twice."""
 
 
@@ -65,14 +65,14 @@ class Contents:
 
     def __init__(self, operations: Operations) -> None:
         self.moments = Moments(operations)
-        self.vain: list[int] = []
-        self.unheard: list[int] = []
+        self.empty_takes: list[int] = []
+        self.pending_takes: list[int] = []
         self._operations = operations
         self._element_of: dict[int, int] = {}
-        self.elements = [self._added(each) for each, deed in enumerate(operations.deed) if deed == ADD]
-        for each, deed in enumerate(operations.deed):
-            if deed != ADD:
-                self._answered(each, deed)
+        self.elements = [self._new_element(each) for each, kind in enumerate(operations.kind) if kind == ADD]
+        for each, kind in enumerate(operations.kind):
+            if kind != ADD:
+                self._record_result(each, kind)
         for element in self.elements:
             self.take(element, element.taker, element.taken)
             self._check(element)
@@ -86,10 +86,10 @@ class Contents:
         element.added = Window(element.added.first, min(element.added.last, element.seen))
         element.taken = Window(max(taken.first, last_look, element.added.first), taken.last)
 
-    def story(self, element: Element) -> list[int]:
-        return [element.adder, *(show for show, _ in self.shows(element))]
+    def operations_on(self, element: Element) -> list[int]:
+        return [element.adder, *(observer for observer, _ in self.observations(element))]
 
-    def shows(self, element: Element) -> Iterator[tuple[int, Window]]:
+    def observations(self, element: Element) -> Iterator[tuple[int, Window]]:
         """Yield an element's peeks and then its take, each with the window in which it can observe the element."""
         for look in element.looks:
             first, last = self.moments.windows[look]
@@ -97,43 +97,43 @@ class Contents:
         if element.taker is not None:
             yield element.taker, element.taken
 
-    def about(self, operation: int) -> int | None:
+    def element_index(self, operation: int) -> int | None:
         """Return the index of the element that an operation adds or returns, if any."""
-        is_add = self._operations.deed[operation] == ADD
-        return self._element_of.get((self._operations.first if is_add else self._operations.answer)[operation])
+        is_add = self._operations.kind[operation] == ADD
+        return self._element_of.get((self._operations.first if is_add else self._operations.result)[operation])
 
-    def _added(self, adder: int) -> Element:
+    def _new_element(self, adder: int) -> Element:
         operations, never = self._operations, self.moments.never
-        if not operations.is_pending(adder) and operations.answer[adder] != NULL:
-            raise ElementClash(adder)
+        if not operations.is_pending(adder) and operations.result[adder] != NULL:
+            raise ElementConflict(adder)
         value = operations.first[adder]
         if value == NULL or value in self._element_of:
-            raise Repeated
+            raise DuplicateElement
         self._element_of[value] = len(self._element_of)
         window = self.moments.windows[adder]
         return Element(adder, None, operations.second[adder], window, Window(never, never), never, [])
 
-    def _answered(self, each: int, deed: int) -> None:
-        answer = self._operations.answer[each]
+    def _record_result(self, each: int, kind: int) -> None:
+        result = self._operations.result[each]
         if self._operations.is_pending(each):
-            if deed == TAKE:
-                self.unheard.append(each)
-        elif answer == NULL:
-            self.vain.append(each)
-        elif answer not in self._element_of:
-            raise ElementClash(each)
-        elif deed == LOOK:
-            self.elements[self._element_of[answer]].looks.append(each)
+            if kind == TAKE:
+                self.pending_takes.append(each)
+        elif result == NULL:
+            self.empty_takes.append(each)
+        elif result not in self._element_of:
+            raise ElementConflict(each)
+        elif kind == LOOK:
+            self.elements[self._element_of[result]].looks.append(each)
         else:
-            element = self.elements[self._element_of[answer]]
+            element = self.elements[self._element_of[result]]
             if element.taker is not None:
-                raise ElementClash(element.adder, element.taker, each)
+                raise ElementConflict(element.adder, element.taker, each)
             element.taker, element.taken = each, self.moments.windows[each]
 
     def _check(self, element: Element) -> None:
         """Check that an element was not observed before its insertion or after its removal."""
         if element.taken.first > element.taken.last:
             assert element.taker is not None
-            raise ElementClash(element.adder, element.taker, *element.looks[-1:])
+            raise ElementConflict(element.adder, element.taker, *element.looks[-1:])
         if element.seen < element.added.first:
-            raise ElementClash(element.adder, self.moments.ends[element.seen])
+            raise ElementConflict(element.adder, self.moments.ends[element.seen])

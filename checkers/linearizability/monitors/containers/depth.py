@@ -8,13 +8,13 @@ TAKEN: Final = 2**30
 """The depth given to a moment that was already taken, larger than any real depth."""
 
 
-class Depth:
+class DepthTree:
     """A segment tree over moments. Node n has the children 2n and 2n + 1, and the second half are the leaves."""
 
     def __init__(self, never: int) -> None:
         self._size = 1 << (never - 1).bit_length()
-        self._least = [0] * (2 * self._size)  # the minimum depth below each node, ignoring its ancestors
-        self._more = [0] * (2 * self._size)  # what each node adds to the depth of its whole range
+        self._minimum = [0] * (2 * self._size)  # the minimum depth below each node, ignoring its ancestors
+        self._delta = [0] * (2 * self._size)  # what each node adds to the depth of its whole range
         self._sum = [0] * (2 * self._size)  # what it adds to the sum of element indices
 
     def count(self, element: int, times: int, after: int, before: int) -> None:
@@ -32,27 +32,27 @@ class Depth:
                 self._add(right, element, times)
             left, right = left // 2, right // 2
         for moment in ends:
-            self._settle(moment)
+            self._update_ancestors(moment)
 
     def take(self, depth: int) -> tuple[int, int] | None:
         """Take the first moment at `depth`, if that is the minimum. Return it and the sum of its element indices."""
-        if self._least[1] != depth:
+        if self._minimum[1] != depth:
             return None
         node, elements = 1, self._sum[1]
         while node < self._size:
-            is_left = self._least[2 * node] + self._more[node] == self._least[node]
+            is_left = self._minimum[2 * node] + self._delta[node] == self._minimum[node]
             node = 2 * node + (not is_left)
             elements += self._sum[node]
-        self._least[node] = TAKEN
-        self._settle(node)
+        self._minimum[node] = TAKEN
+        self._update_ancestors(node)
         return node - self._size, elements
 
     def _add(self, node: int, element: int, times: int) -> None:
-        self._least[node] += times
-        self._more[node] += times
+        self._minimum[node] += times
+        self._delta[node] += times
         self._sum[node] += times * element
 
-    def _settle(self, node: int) -> None:
+    def _update_ancestors(self, node: int) -> None:
         while node > 1:
             node //= 2
-            self._least[node] = min(self._least[2 * node], self._least[2 * node + 1]) + self._more[node]
+            self._minimum[node] = min(self._minimum[2 * node], self._minimum[2 * node + 1]) + self._delta[node]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 
-class Free:
+class FreeMoments:
     """A union-find structure that maps each moment up to `count` to the next free moment."""
 
     def __init__(self, count: int) -> None:

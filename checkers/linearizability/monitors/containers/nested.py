@@ -8,18 +8,18 @@ from collections.abc import Iterable, Sequence
 from .contents import Contents, Element
 
 
-class Nested:
+class NestedOrder:
     """A partial linearization, as a moment and a position within that moment for each operation.
 
     It starts with the operations that found the container empty, at moments when no element is certainly present.
     """
 
-    def __init__(self, contents: Contents, vain: Iterable[tuple[int, int]]) -> None:
+    def __init__(self, contents: Contents, empty_takes: Iterable[tuple[int, int]]) -> None:
         self._placed: list[tuple[int, int, int]] = []
         self._before = [0] * (contents.moments.never + 1)  # the positions used at each moment
         self._behind = [0] * (contents.moments.never + 1)
         self._marks: list[int] = []  # the moments that later elements must not cross
-        for moment, each in vain:
+        for moment, each in empty_takes:
             self._place_behind(moment, each)
             self.mark(moment)
 

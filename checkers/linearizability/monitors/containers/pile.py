@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from .clash import Clash
+from .conflict import Conflict
 from .contents import Contents
-from .depth import Depth
-from .waiting import Waiting
+from .depth import DepthTree
+from .waiting import WindowTree
 
 
 class Pile:
@@ -20,8 +20,8 @@ class Pile:
     def __init__(self, contents: Contents, elements: Sequence[int]) -> None:
         self._contents, self._elements = contents, elements
         self.moments: dict[int, int] = {}
-        shown = {each: list(contents.shows(contents.elements[each])) for each in elements}
-        operations = [(window, show, each) for each in elements for show, window in shown[each]]
+        shown = {each: list(contents.observations(contents.elements[each])) for each in elements}
+        operations = [(window, observer, each) for each in elements for observer, window in shown[each]]
         operations += [(contents.elements[each].added, contents.elements[each].adder, each) for each in elements]
         operations.sort(key=lambda operation: (operation[0].first, operation[1]))
         self._all = range(len(operations))
@@ -29,12 +29,12 @@ class Pile:
         for each in elements:
             looks = shown[each][: len(contents.elements[each].looks)]
             self._looks[each] = range(len(operations), len(operations) + len(looks))
-            operations += [(window, show, each) for show, window in looks]
+            operations += [(window, observer, each) for observer, window in looks]
         self._operations = [(operation, element) for _, operation, element in operations]
-        self._waiting = Waiting([window for window, _, _ in operations])
+        self._waiting = WindowTree([window for window, _, _ in operations])
         self._left = {each: 1 + len(shown[each]) for each in elements}  # the number of operations without a moment
         self._alone: dict[int, list[int]] = {each: [] for each in elements}  # moments at which it is the only element
-        self._depth = Depth(contents.moments.never)
+        self._depth = DepthTree(contents.moments.never)
         for each in elements:
             self._count(each, 1)
 
@@ -49,22 +49,22 @@ class Pile:
         free: list[int] = []
         while len(order) < len(self._elements):
             while found := (clear.pop(), 0) if clear else self._depth.take(0):
-                self._serve(self._all, found[0], free)
+                self._assign(self._all, found[0], free)
             if not free:
                 found = self._depth.take(1)
                 if found is None:
                     left = (each for each in self._elements if self._left[each])
-                    raise Clash.between(*(self._contents.elements[each] for each in left))
+                    raise Conflict.between(*(self._contents.elements[each] for each in left))
                 moment, element = found
                 self._alone[element].append(moment)
-                self._serve(self._looks[element], moment, free)
+                self._assign(self._looks[element], moment, free)
             if free:
                 order.append(element := free.pop())
                 self._count(element, -1)
                 clear += self._alone[element]
         return order
 
-    def _serve(self, among: range, moment: int, free: list[int]) -> None:
+    def _assign(self, among: range, moment: int, free: list[int]) -> None:
         """Assign `moment` to each operation in `among` that allows it. Append fully assigned elements to `free`."""
         while (found := self._waiting.take(among, moment)) is not None:
             operation, element = self._operations[found]

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from .moments import Window
 
 
-class Waiting:
+class WindowTree:
     """A segment tree over windows. Node n has the children 2n and 2n + 1, and the second half are the leaves."""
 
     def __init__(self, windows: Sequence[Window]) -> None:

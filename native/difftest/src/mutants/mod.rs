@@ -13,43 +13,44 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::laws::Law;
 use crate::monitors::history::Verdict;
-use switches::{ASKED, ORIGINAL, WANTED};
+use crate::properties::Property;
+use switches::{ENABLED, ORIGINAL, REACHED};
 
 /// For each property, a mutant is tried on at most one in `SAMPLE_DIVISOR` of the requested histories.
-const SHARE: u64 = 4;
+const SAMPLE_DIVISOR: u64 = 4;
 /// The number of correct but different verdicts after which the search for a wrong one stops.
-const DIFFERENCES: usize = 2000;
+const DIFFERENCES_MAX: usize = 2000;
 /// The CPU time for one history after which a mutant counts as hanging.
-const PATIENCE_MICROSECONDS: libc::suseconds_t = 200_000;
+const CPU_TIME_MAX_MICROSECONDS: libc::suseconds_t = 200_000;
 /// The memory limit of a mutant.
 const BYTES_MAX: libc::rlim_t = 1 << 27;
 
 pub fn main() {
-    let asked: Vec<String> = std::env::args().collect();
-    let number = |at: usize| asked[at].parse::<usize>().expect("the argument is a number");
-    let (laws, folder) = (crate::objects::direct_laws(), Path::new(&asked[2]));
-    match asked[1].as_str() {
-        "survey" => survey(&laws, folder, number(3), number(4) as u64),
-        _ => println!("{}", fate(&laws, folder, number(3))),
+    let arguments: Vec<String> = std::env::args().collect();
+    let number = |at: usize| arguments[at].parse::<usize>().expect("the argument is a number");
+    let (properties, folder) = (crate::objects::monitor_properties(), Path::new(&arguments[2]));
+    match arguments[1].as_str() {
+        "survey" => survey(&properties, folder, number(3), number(4) as u64),
+        _ => println!("{}", outcome(&properties, folder, number(3))),
     }
 }
 
 /// Writes one file per mutant, with a number for each history that encodes its seed and property.
-fn survey(laws: &[Law], folder: &Path, mutants: usize, histories: u64) {
+fn survey(properties: &[Property], folder: &Path, mutants: usize, histories: u64) {
     let mut noted = vec![vec![]; mutants];
-    for (number, law) in (0..).zip(laws) {
-        let mut wanted: Vec<_> = (0..mutants).map(|mutant| (mutant, histories.div_ceil(SHARE))).collect();
-        for seed in 0..law.cases(histories) {
-            law.case(seed).verdicts();
-            for (mutant, left) in wanted.iter_mut().filter(|(mutant, left)| ASKED[*mutant].load(Relaxed) && *left > 0) {
-                ASKED[*mutant].store(false, Relaxed);
-                noted[*mutant].push(u32::try_from(seed * laws.len() as u64 + number).expect("fits into 32 bits"));
+    for (number, property) in (0..).zip(properties) {
+        let mut wanted: Vec<_> = (0..mutants).map(|mutant| (mutant, histories.div_ceil(SAMPLE_DIVISOR))).collect();
+        for seed in 0..property.cases(histories) {
+            property.case(seed).verdicts();
+            for (mutant, left) in wanted.iter_mut().filter(|(mutant, left)| REACHED[*mutant].load(Relaxed) && *left > 0)
+            {
+                REACHED[*mutant].store(false, Relaxed);
+                noted[*mutant].push(u32::try_from(seed * properties.len() as u64 + number).expect("fits into 32 bits"));
                 *left -= 1;
             }
         }
-        ASKED.iter().for_each(|asked| asked.store(false, Relaxed));
+        REACHED.iter().for_each(|reached| reached.store(false, Relaxed));
     }
     for (mutant, mut cases) in noted.into_iter().enumerate() {
         cases.sort_unstable(); // interleaves the properties
@@ -59,29 +60,32 @@ fn survey(laws: &[Law], folder: &Path, mutants: usize, histories: u64) {
 }
 
 /// Returns a mutant's outcome and the history that shows it. A panic or an exceeded limit ends the process.
-fn fate(laws: &[Law], folder: &Path, mutant: usize) -> String {
+fn outcome(properties: &[Property], folder: &Path, mutant: usize) -> String {
     limit_memory();
     let bytes = fs::read(folder.join(mutant.to_string())).expect("the survey has run");
     let cases = bytes.chunks(4).map(|case| u32::from_le_bytes(case.try_into().expect("four bytes")) as usize);
-    let (mut open, mut evidence) = (vec![], vec![]);
-    for (law, seed) in cases.map(|case| (&laws[case % laws.len()], case / laws.len())) {
-        let case = law.case(seed as u64);
+    let (mut undecided, mut evidence) = (vec![], vec![]);
+    for (property, seed) in cases.map(|case| (&properties[case % properties.len()], case / properties.len())) {
+        let case = property.case(seed as u64);
         let (original, changed) = (case.verdicts(), as_mutant(mutant, || case.verdicts()));
         if original == changed {
             continue;
         }
         end_after(0);
-        let place = format!("{}, seed {seed}", law.name);
-        if let Some(fault) = case.fault(&changed) {
-            return format!("{} {place}: {fault}", if case.fault(&original).is_some() { "original" } else { "wrong" });
+        let place = format!("{}, seed {seed}", property.name);
+        if let Some(error) = case.find_error(&changed) {
+            return format!(
+                "{} {place}: {error}",
+                if case.find_error(&original).is_some() { "original" } else { "wrong" }
+            );
         }
-        let gives_up = original.iter().zip(&changed).any(|(one, other)| one != other && *other == Verdict::Open);
-        if gives_up { &mut open } else { &mut evidence }.push(place);
-        if open.len() + evidence.len() == DIFFERENCES {
+        let gives_up = original.iter().zip(&changed).any(|(one, other)| one != other && *other == Verdict::Undecided);
+        if gives_up { &mut undecided } else { &mut evidence }.push(place);
+        if undecided.len() + evidence.len() == DIFFERENCES_MAX {
             break;
         }
     }
-    match (open.first(), evidence.first()) {
+    match (undecided.first(), evidence.first()) {
         (Some(place), _) => format!("undecided {place}"),
         (_, Some(place)) => format!("evidence {place}"),
         _ => format!("survives {} histories on which its expression differs", bytes.len() / 4),
@@ -89,11 +93,11 @@ fn fate(laws: &[Law], folder: &Path, mutant: usize) -> String {
 }
 
 /// Runs `work` with a mutant enabled. A signal ends the process unless `end_after` is called again in time.
-fn as_mutant<Found>(mutant: usize, work: impl Fn() -> Found) -> Found {
-    WANTED.store(mutant, Relaxed);
-    end_after(PATIENCE_MICROSECONDS);
+fn as_mutant<Output>(mutant: usize, work: impl Fn() -> Output) -> Output {
+    ENABLED.store(mutant, Relaxed);
+    end_after(CPU_TIME_MAX_MICROSECONDS);
     let found = work();
-    WANTED.store(ORIGINAL, Relaxed);
+    ENABLED.store(ORIGINAL, Relaxed);
     found
 }
 

@@ -6,18 +6,18 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use crate::monitors::Operations;
 
 pub const ORIGINAL: usize = usize::MAX;
-pub static WANTED: AtomicUsize = AtomicUsize::new(ORIGINAL);
+pub static ENABLED: AtomicUsize = AtomicUsize::new(ORIGINAL);
 /// Whether each mutant's switch has been checked.
-pub static ASKED: [AtomicBool; 1 << 13] = [const { AtomicBool::new(false) }; 1 << 13];
+pub static REACHED: [AtomicBool; 1 << 13] = [const { AtomicBool::new(false) }; 1 << 13];
 
 #[inline]
 pub fn on(mutant: usize) -> bool {
-    ASKED[mutant].store(true, Relaxed);
-    WANTED.load(Relaxed) == mutant
+    REACHED[mutant].store(true, Relaxed);
+    ENABLED.load(Relaxed) == mutant
 }
 
 #[inline]
-pub fn either<Thing: PartialEq>(mutant: usize, original: Thing, changed: Thing) -> Thing {
+pub fn either<Item: PartialEq>(mutant: usize, original: Item, changed: Item) -> Item {
     if original != changed && on(mutant) {
         changed
     } else {
@@ -36,12 +36,12 @@ pub trait Bounded: Ord + Copy {
     }
 }
 
-fn bound<Thing: Ord + Copy>(mutant: usize, original: Thing, sides: [Thing; 2]) -> Thing {
+fn bound<Item: Ord + Copy>(mutant: usize, original: Item, sides: [Item; 2]) -> Item {
     let other = usize::from(original == sides[0]);
     either(mutant + other, original, sides[other])
 }
 
-impl<Thing: Ord + Copy> Bounded for Thing {}
+impl<Item: Ord + Copy> Bounded for Item {}
 
 impl Operations {
     #[inline]

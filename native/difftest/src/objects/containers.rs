@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use crate::dice::Dice;
 use crate::monitors::containers::contents::{ADD, LOOK, TAKE};
 use crate::monitors::{Operations, NULL};
-use crate::object::{Call, Object, Told};
+use crate::object::{Call, Encoding, Object};
+use crate::rng::Rng;
 
 #[derive(Clone, PartialEq)]
 pub enum Container {
@@ -40,7 +40,7 @@ impl Object for Container {
     type State = Vec<u32>;
 
     fn outcomes(&self, state: &Vec<u32>, call: Call) -> Vec<(Vec<u32>, u32)> {
-        if call.deed == ADD {
+        if call.kind == ADD {
             let mut after = [&state[..], &[call.first]].concat();
             if matches!(self, Self::Bag | Self::PriorityQueue) {
                 after.sort_by_key(|&each| (self.rank(each), each));
@@ -51,52 +51,52 @@ impl Object for Container {
             return vec![(vec![], NULL)];
         }
         let after =
-            |at: usize| if call.deed == LOOK { state.clone() } else { [&state[..at], &state[at + 1..]].concat() };
+            |at: usize| if call.kind == LOOK { state.clone() } else { [&state[..at], &state[at + 1..]].concat() };
         self.next(state).map(|at| (after(at), state[at])).collect()
     }
 
-    fn draw(&self, dice: &mut Dice, state: &Vec<u32>, fresh: u32) -> Call {
+    fn draw(&self, rng: &mut Rng, state: &Vec<u32>, fresh: u32) -> Call {
         let looks = if fresh % 3 == 0 { 40 } else { 10 };
-        let deed = if dice.chance(if state.len() < 2 { 60 } else { 40 }) {
+        let kind = if rng.chance(if state.len() < 2 { 60 } else { 40 }) {
             ADD
-        } else if dice.chance(looks) {
+        } else if rng.chance(looks) {
             LOOK
         } else {
             TAKE
         };
-        let is_odd = fresh == 4 && dice.chance(1); // null, or a possible duplicate
-        let first = if deed != ADD {
+        let is_odd = fresh == 4 && rng.chance(1); // null, or a possible duplicate
+        let first = if kind != ADD {
             0
         } else if is_odd {
-            dice.below(fresh)
+            rng.below(fresh)
         } else {
             fresh
         };
-        Call { deed, first, second: self.rank(first) }
+        Call { kind, first, second: self.rank(first) }
     }
 
-    fn lie(&self, dice: &mut Dice, call: Call) -> u32 {
-        if call.deed == ADD && dice.chance(95) {
+    fn wrong_result(&self, rng: &mut Rng, call: Call) -> u32 {
+        if call.kind == ADD && rng.chance(95) {
             NULL
         } else {
-            dice.below(8)
+            rng.below(8)
         }
     }
 
-    fn tells(&self, _deed: u8) -> [Told; 3] {
-        [Told::Value, Told::Number, Told::Value]
+    fn encodings(&self, _deed: u8) -> [Encoding; 3] {
+        [Encoding::Value, Encoding::Number, Encoding::Value]
     }
 
-    fn open_max(&self) -> u64 {
+    fn undecided_percent_max(&self) -> u64 {
         1
     }
 
     /// Peeks and empty results change nothing, and elements outside the core are independent of it.
-    fn is_apart(&self, operations: &Operations, each: usize, core: &[u32]) -> bool {
+    fn is_independent(&self, operations: &Operations, each: usize, core: &[u32]) -> bool {
         let element =
-            |each: usize| if operations.deed[each] == ADD { operations.first[each] } else { operations.answer[each] };
-        let is_told = !operations.is_pending(each) || operations.deed[each] == ADD;
-        let is_pure = operations.deed[each] == LOOK || element(each) == NULL;
-        is_told && (is_pure || core.iter().all(|&other| element(other as usize) != element(each)))
+            |each: usize| if operations.kind[each] == ADD { operations.first[each] } else { operations.result[each] };
+        let is_known = !operations.is_pending(each) || operations.kind[each] == ADD;
+        let is_pure = operations.kind[each] == LOOK || element(each) == NULL;
+        is_known && (is_pure || core.iter().all(|&other| element(other as usize) != element(each)))
     }
 }

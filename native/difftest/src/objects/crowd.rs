@@ -1,25 +1,25 @@
 //! Register histories that random generation misses: among many writers, only the least likely explains a result.
 
-use crate::dice::Dice;
 use crate::histories::Operation;
-use crate::monitors::cell::{CAS, READ, WRITE};
+use crate::monitors::register_ops::{CAS, READ, WRITE};
 use crate::monitors::NEVER;
 use crate::object::Call;
+use crate::rng::Rng;
 
-pub fn crowd(dice: &mut Dice) -> Vec<Operation> {
-    if dice.chance(80) {
-        read(dice.below(80))
+pub fn crowd(rng: &mut Rng) -> Vec<Operation> {
+    if rng.chance(80) {
+        read(rng.below(80))
     } else {
-        refused(dice.below(12))
+        failed_cas(rng.below(12))
     }
 }
 
-fn done(deed: u8, first: u32, answer: u32, began: u32, ended: u32) -> Operation {
-    Operation { call: Call { deed, first, second: 0 }, began, ended, answer: Some(answer) }
+fn done(kind: u8, first: u32, result: u32, began: u32, ended: u32) -> Operation {
+    Operation { call: Call { kind, first, second: 0 }, began, ended, result: Some(result) }
 }
 
 /// A `CAS` that expects 1 fails, because 2 was written between two writes of 1. The writes of 3 come too late.
-fn refused(crowd: u32) -> Vec<Operation> {
+fn failed_cas(crowd: u32) -> Vec<Operation> {
     let writes = [done(WRITE, 2, 0, 1, 200), done(WRITE, 1, 0, 2, 3), done(WRITE, 1, 0, 5, 6)];
     let others = [done(CAS, 1, 0, 4, 100), done(READ, 0, 1, 101, 102)];
     (0..crowd).map(|each| done(WRITE, 3, 0, 10 + each, 150 + each)).chain(writes).chain(others).collect()

@@ -1,10 +1,10 @@
 //! A grow-only set, stored as a bit mask.
 
 use super::lists::Codes;
-use crate::dice::Dice;
 use crate::monitors::growing_set::{ADD, LOOK};
 use crate::monitors::lists::Lists;
-use crate::object::{Call, Object, Told};
+use crate::object::{Call, Encoding, Object};
+use crate::rng::Rng;
 
 #[derive(Clone, Default)]
 pub struct GrowingSet {
@@ -17,24 +17,24 @@ impl Object for GrowingSet {
     type State = u32;
 
     fn outcomes(&self, &set: &u32, call: Call) -> Vec<(u32, u32)> {
-        vec![if call.deed == ADD { (set | 1 << call.first, 0) } else { (set, self.codes.of(elements(set))) }]
+        vec![if call.kind == ADD { (set | 1 << call.first, 0) } else { (set, self.codes.of(elements(set))) }]
     }
 
-    fn draw(&self, dice: &mut Dice, _set: &u32, _fresh: u32) -> Call {
-        let deed = [ADD, LOOK][dice.below(2) as usize];
-        Call { deed, first: if deed == ADD { dice.below(ELEMENTS) } else { 0 }, second: 0 }
+    fn draw(&self, rng: &mut Rng, _set: &u32, _fresh: u32) -> Call {
+        let kind = [ADD, LOOK][rng.below(2) as usize];
+        Call { kind, first: if kind == ADD { rng.below(ELEMENTS) } else { 0 }, second: 0 }
     }
 
-    fn lie(&self, dice: &mut Dice, call: Call) -> u32 {
-        if call.deed == LOOK {
-            self.codes.of(elements(dice.below(2 << ELEMENTS) & dice.below(2 << ELEMENTS)))
+    fn wrong_result(&self, rng: &mut Rng, call: Call) -> u32 {
+        if call.kind == LOOK {
+            self.codes.of(elements(rng.below(2 << ELEMENTS) & rng.below(2 << ELEMENTS)))
         } else {
             0
         }
     }
 
-    fn tells(&self, deed: u8) -> [Told; 3] {
-        [Told::Value, Told::Number, if deed == LOOK { Told::List } else { Told::Value }]
+    fn encodings(&self, kind: u8) -> [Encoding; 3] {
+        [Encoding::Value, Encoding::Number, if kind == LOOK { Encoding::List } else { Encoding::Value }]
     }
 
     fn lists(&self) -> Lists {

@@ -13,44 +13,44 @@ mod register;
 mod tickets;
 mod unique_ids;
 
-use crate::laws::{direct, honest, searched, Law};
+use crate::properties::{monitor, never_refuted, search_property, Property};
 use appends::Appends;
 use automaton::{Automaton, STATES};
 use containers::Container;
 use permits::Permits;
-use register::{Register, CELL, CHAINS};
+use register::{Register, CHAINS, READ_WRITE};
 
-pub fn direct_laws() -> Vec<Law> {
+pub fn monitor_properties() -> Vec<Property> {
     let appends = |elements, puts| Appends { elements, puts, codes: Default::default() };
-    let laws = [
-        direct("appends", "appends", appends(10, 20)),
-        direct("appends-again", "texts", appends(5, 20)),
-        direct("appends-alone-again", "appends", appends(4, 0)),
-        direct("bag", "bag", Container::Bag),
-        direct("counter", "counter", counter::Counter),
-        direct("growing-set", "growing-set", growing_set::GrowingSet::default()),
-        direct("log", "log", log::Log { entries: 10 }),
-        direct("log-again", "log", log::Log { entries: 3 }),
-        direct("one-key-set", "permits", Permits { permits: 1, refuses: true }),
-        direct("permits", "permits", Permits { permits: 2, refuses: false }),
-        direct("permits-refused", "permits", Permits { permits: 2, refuses: true }),
-        direct("priority-queue", "priority-queue", Container::PriorityQueue),
-        direct("queue", "queue", Container::Queue),
-        direct("stack", "stack", Container::Stack),
-        direct("register", "register", Register { values: 10, deeds: CELL }),
-        direct("register-again", "register", Register { values: 4, deeds: CELL }),
-        vec![honest("register-again/crowd", "register", Register { values: 3, deeds: CHAINS }, crowd::crowd)],
-        direct("register-chains", "register", Register { values: 10, deeds: CHAINS }),
-        direct("register-chains-again", "register", Register { values: 4, deeds: CHAINS }),
-        direct("tickets", "tickets", tickets::Tickets),
-        direct("unique-ids", "unique-ids", unique_ids::UniqueIds),
+    let properties = [
+        monitor("appends", "appends", appends(10, 20)),
+        monitor("appends-again", "texts", appends(5, 20)),
+        monitor("appends-alone-again", "appends", appends(4, 0)),
+        monitor("bag", "bag", Container::Bag),
+        monitor("counter", "counter", counter::Counter),
+        monitor("growing-set", "growing-set", growing_set::GrowingSet::default()),
+        monitor("log", "log", log::Log { entries: 10 }),
+        monitor("log-again", "log", log::Log { entries: 3 }),
+        monitor("one-key-set", "permits", Permits { permits: 1, rejects: true }),
+        monitor("permits", "permits", Permits { permits: 2, rejects: false }),
+        monitor("permits-refused", "permits", Permits { permits: 2, rejects: true }),
+        monitor("priority-queue", "priority-queue", Container::PriorityQueue),
+        monitor("queue", "queue", Container::Queue),
+        monitor("stack", "stack", Container::Stack),
+        monitor("register", "register", Register { values: 10, kinds: READ_WRITE }),
+        monitor("register-again", "register", Register { values: 4, kinds: READ_WRITE }),
+        vec![never_refuted("register-again/crowd", "register", Register { values: 3, kinds: CHAINS }, crowd::crowd)],
+        monitor("register-chains", "register", Register { values: 10, kinds: CHAINS }),
+        monitor("register-chains-again", "register", Register { values: 4, kinds: CHAINS }),
+        monitor("tickets", "tickets", tickets::Tickets),
+        monitor("unique-ids", "unique-ids", unique_ids::UniqueIds),
     ];
-    laws.into_iter().flatten().collect()
+    properties.into_iter().flatten().collect()
 }
 
-pub fn search_laws() -> Vec<Law> {
+pub fn search_properties() -> Vec<Property> {
     vec![
-        searched("automata", STATES, Automaton::drawn),
-        searched("three-values", 3, |_| Register { values: 2, deeds: CHAINS }),
+        search_property("automata", STATES, Automaton::generate),
+        search_property("three-values", 3, |_| Register { values: 2, kinds: CHAINS }),
     ]
 }

@@ -1,22 +1,22 @@
 //! A register.
 
-use crate::dice::Dice;
-use crate::monitors::cell::{CAS, READ, SWAP, WRITE};
-use crate::object::{Call, Object, Told};
+use crate::monitors::register_ops::{CAS, READ, SWAP, WRITE};
+use crate::object::{Call, Encoding, Object};
+use crate::rng::Rng;
 
 #[derive(Clone)]
 pub struct Register {
     /// The number of distinct values. Below 10 they repeat; otherwise each is fresh.
     pub values: u32,
     /// The operation kinds besides reads and writes.
-    pub deeds: &'static [u8],
+    pub kinds: &'static [u8],
 }
 
 impl Object for Register {
     type State = u32;
 
     fn outcomes(&self, &held: &u32, call: Call) -> Vec<(u32, u32)> {
-        vec![match call.deed {
+        vec![match call.kind {
             READ => (held, held),
             WRITE => (call.first, 0),
             SWAP => (call.first, held),
@@ -25,31 +25,31 @@ impl Object for Register {
         }]
     }
 
-    fn draw(&self, dice: &mut Dice, &held: &u32, fresh: u32) -> Call {
-        let new = if self.values < 10 { dice.below(self.values + 1) } else { fresh };
-        let deeds = [&[READ, READ, WRITE, WRITE], self.deeds].concat();
-        match deeds[dice.below(deeds.len() as u32) as usize] {
-            CAS if dice.chance(70) => Call { deed: CAS, first: held, second: new },
-            CAS => Call { deed: CAS, first: dice.below(6), second: new },
-            READ => Call { deed: READ, first: 0, second: 0 },
-            deed => Call { deed, first: new, second: 0 },
+    fn draw(&self, rng: &mut Rng, &held: &u32, fresh: u32) -> Call {
+        let new = if self.values < 10 { rng.below(self.values + 1) } else { fresh };
+        let kinds = [&[READ, READ, WRITE, WRITE], self.kinds].concat();
+        match kinds[rng.below(kinds.len() as u32) as usize] {
+            CAS if rng.chance(70) => Call { kind: CAS, first: held, second: new },
+            CAS => Call { kind: CAS, first: rng.below(6), second: new },
+            READ => Call { kind: READ, first: 0, second: 0 },
+            kind => Call { kind, first: new, second: 0 },
         }
     }
 
-    fn lie(&self, dice: &mut Dice, call: Call) -> u32 {
-        match call.deed {
-            _ if dice.chance(5) => dice.below(3),
+    fn wrong_result(&self, rng: &mut Rng, call: Call) -> u32 {
+        match call.kind {
+            _ if rng.chance(5) => rng.below(3),
             WRITE => 0,
-            CAS => dice.below(2),
-            _ => dice.below(6),
+            CAS => rng.below(2),
+            _ => rng.below(6),
         }
     }
 
-    fn tells(&self, deed: u8) -> [Told; 3] {
-        [Told::Value, Told::Value, if deed == CAS { Told::Number } else { Told::Value }]
+    fn encodings(&self, kind: u8) -> [Encoding; 3] {
+        [Encoding::Value, Encoding::Value, if kind == CAS { Encoding::Number } else { Encoding::Value }]
     }
 }
 
 /// Values for `Register::kinds`.
-pub const CELL: &[u8] = &[];
+pub const READ_WRITE: &[u8] = &[];
 pub const CHAINS: &[u8] = &[CAS, CAS, SWAP];

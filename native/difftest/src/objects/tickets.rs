@@ -1,8 +1,8 @@
 //! A fetch-and-increment counter.
 
-use crate::dice::Dice;
 use crate::monitors::tickets;
 use crate::object::{Call, Object};
+use crate::rng::Rng;
 
 #[derive(Clone)]
 pub struct Tickets;
@@ -11,10 +11,10 @@ impl Object for Tickets {
     type State = u32;
 
     fn outcomes(&self, &next: &u32, call: Call) -> Vec<(u32, u32)> {
-        vec![(next + u32::from(call.deed == tickets::TAKE), next)]
+        vec![(next + u32::from(call.kind == tickets::TAKE), next)]
     }
 
-    fn draw(&self, dice: &mut Dice, _: &Self::State, _fresh: u32) -> Call {
-        Call { deed: if dice.chance(70) { tickets::TAKE } else { tickets::LOOK }, first: 0, second: 0 }
+    fn draw(&self, rng: &mut Rng, _: &Self::State, _fresh: u32) -> Call {
+        Call { kind: if rng.chance(70) { tickets::TAKE } else { tickets::LOOK }, first: 0, second: 0 }
     }
 }

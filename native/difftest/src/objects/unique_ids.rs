@@ -1,8 +1,8 @@
 //! A generator of a few unique ids. The issued ids are stored as a bit mask.
 
-use crate::dice::Dice;
 use crate::monitors::unique_ids::TAKE;
 use crate::object::{Call, Object};
+use crate::rng::Rng;
 
 #[derive(Clone)]
 pub struct UniqueIds;
@@ -17,11 +17,11 @@ impl Object for UniqueIds {
         (0..IDS).filter(|id| given >> id & 1 == 0).map(|id| (given | 1 << id, id)).chain([(given, IDS)]).collect()
     }
 
-    fn waits(&self, answer: u32) -> bool {
-        answer == IDS
+    fn blocks(&self, result: u32) -> bool {
+        result == IDS
     }
 
-    fn draw(&self, _: &mut Dice, _: &u32, _fresh: u32) -> Call {
-        Call { deed: TAKE, first: 0, second: 0 }
+    fn draw(&self, _: &mut Rng, _: &u32, _fresh: u32) -> Call {
+        Call { kind: TAKE, first: 0, second: 0 }
     }
 }

@@ -1,11 +1,11 @@
-//! An order of things that keeps to two others: whatever ends before something begins comes before it, in either.
+//! Topological sort of the union of two interval orders.
 
 use super::moments::Window;
 
 /// Returns an order consistent with both lists of windows. O(items + moments).
 ///
 /// Fails with [a, b] if a precedes b in the first interval order and b precedes a in the second.
-pub fn in_both(orders: [&[Window]; 2]) -> Result<Vec<u32>, [u32; 2]> {
+pub fn merge_orders(orders: [&[Window]; 2]) -> Result<Vec<u32>, [u32; 2]> {
     let count = orders[0].len();
     let by_first = orders.map(|windows| sorted(windows, |window| window.first));
     let by_last = orders.map(|windows| sorted(windows, |window| window.last));

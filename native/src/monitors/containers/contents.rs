@@ -1,8 +1,8 @@
-//! What all containers have in common: `ADD` puts an element in, `TAKE` takes one out, `LOOK` shows one and leaves it there.
-//! The last two answer null where there is none.
+//! The lifetime of each element of a container, derived from the results.
 //!
-//! No element is added twice, so that an answer tells which one was meant. All that is known of an element are the windows in
-//! which it came and went. It is certainly inside between them: after the last moment of the one, before the first of the other.
+//! `ADD` inserts an element, `TAKE` removes one, and `LOOK` returns one without removing it. The last two return null
+//! if the container is empty. Each element is added at most once, so a result identifies its add. An element has one
+//! window for its insertion and one for its removal, and is certainly present strictly between the two.
 
 use super::moments::{Moments, Window};
 use crate::monitors::{Decision, Operations, NEVER, NULL};
@@ -34,9 +34,9 @@ pub struct Contents {
     looks: Vec<u32>,
     starts: Vec<u32>,
     /// The takes and peeks that found the container empty.
-    pub vain: Vec<u32>,
+    pub empty_takes: Vec<u32>,
     /// The pending takes, each of which may have removed an element.
-    pub unheard: Vec<u32>,
+    pub pending_takes: Vec<u32>,
 }
 
 impl Contents {
@@ -44,25 +44,25 @@ impl Contents {
     pub fn of(operations: &Operations) -> Result<Self, Decision> {
         let moments = Moments::of(operations);
         let (mut elements, element_of) = added(operations, &moments)?;
-        let (mut looks, mut vain, mut unheard) = (vec![], vec![], vec![]);
-        for each in (0..operations.len()).filter(|&each| operations.deed[each] != ADD) {
-            let (number, answer) = (each as u32, operations.answer[each]);
+        let (mut looks, mut empty_takes, mut pending_takes) = (vec![], vec![], vec![]);
+        for each in (0..operations.len()).filter(|&each| operations.kind[each] != ADD) {
+            let (number, result) = (each as u32, operations.result[each]);
             if operations.is_pending(each) {
-                unheard.extend((operations.deed[each] == TAKE).then_some(number));
-            } else if answer == NULL {
-                vain.push(number);
+                pending_takes.extend((operations.kind[each] == TAKE).then_some(number));
+            } else if result == NULL {
+                empty_takes.push(number);
             } else {
-                let element = element_of.get(answer as usize).filter(|&&element| element != NEVER);
+                let element = element_of.get(result as usize).filter(|&&element| element != NEVER);
                 let &element = element.ok_or_else(|| Decision::Core(vec![number]))?;
-                if operations.deed[each] == LOOK {
+                if operations.kind[each] == LOOK {
                     looks.push((element as usize, number));
                 } else {
-                    elements[element as usize].goes(number, moments.windows[each])?;
+                    elements[element as usize].set_taker(number, moments.windows[each])?;
                 }
             }
         }
         let (looks, starts) = crate::parted::parted(looks.iter().copied(), elements.len());
-        let mut this = Self { moments, elements, element_of, looks, starts, vain, unheard };
+        let mut this = Self { moments, elements, element_of, looks, starts, empty_takes, pending_takes };
         for element in 0..this.elements.len() {
             this.take(element, this.elements[element].taker, this.elements[element].taken);
             this.contradiction(element).map_or(Ok(()), Err)?;
@@ -99,12 +99,14 @@ impl Contents {
         (seen < added.first).then(|| Decision::core(vec![adder, self.moments.ends[seen as usize]]))
     }
 
-    pub fn story(&self, element: u32) -> impl Iterator<Item = u32> + '_ {
-        [self.elements[element as usize].adder].into_iter().chain(self.shows(element).map(|(show, _)| show))
+    pub fn operations_on(&self, element: u32) -> impl Iterator<Item = u32> + '_ {
+        [self.elements[element as usize].adder]
+            .into_iter()
+            .chain(self.observations(element).map(|(observer, _)| observer))
     }
 
     /// Returns an element's peeks and then its take, each with the window in which it can observe the element.
-    pub fn shows(&self, element: u32) -> impl Iterator<Item = (u32, Window)> + Clone + '_ {
+    pub fn observations(&self, element: u32) -> impl Iterator<Item = (u32, Window)> + Clone + '_ {
         let Element { taker, added, taken, .. } = self.elements[element as usize];
         let window = move |&look: &u32| {
             let Window { first, last } = self.moments.windows[look as usize];
@@ -117,13 +119,13 @@ impl Contents {
     /// Returns the index of the element that an operation adds or returns, if any.
     pub fn element(&self, operations: &Operations, operation: u32) -> Option<u32> {
         let each = operation as usize;
-        let code = if operations.deed[each] == ADD { operations.first[each] } else { operations.answer[each] };
+        let code = if operations.kind[each] == ADD { operations.first[each] } else { operations.result[each] };
         self.element_of.get(code as usize).copied().filter(|&element| element != NEVER)
     }
 }
 
 impl Element {
-    fn goes(&mut self, taker: u32, taken: Window) -> Result<(), Decision> {
+    fn set_taker(&mut self, taker: u32, taken: Window) -> Result<(), Decision> {
         if self.taker != NEVER {
             return Err(Decision::core(vec![self.adder, self.taker, taker]));
         }
@@ -134,17 +136,17 @@ impl Element {
 
 /// Returns the added elements, and the index of each by value code.
 fn added(operations: &Operations, moments: &Moments) -> Result<(Vec<Element>, Vec<u32>), Decision> {
-    let adders = || (0..operations.len()).filter(|&each| operations.deed[each] == ADD);
+    let adders = || (0..operations.len()).filter(|&each| operations.kind[each] == ADD);
     let codes = adders().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
     let (mut elements, mut element_of) = (vec![], vec![NEVER; codes]);
     let never = Window { first: moments.never(), last: moments.never() };
     for each in adders() {
         let (adder, value) = (each as u32, operations.first[each]);
-        if !operations.is_pending(each) && operations.answer[each] != NULL {
+        if !operations.is_pending(each) && operations.result[each] != NULL {
             return Err(Decision::Core(vec![adder]));
         }
         if value == NULL || element_of[value as usize] != NEVER {
-            return Err(Decision::Open);
+            return Err(Decision::Undecided);
         }
         element_of[value as usize] = elements.len() as u32;
         let added = moments.windows[each];

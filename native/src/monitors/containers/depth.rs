@@ -1,4 +1,4 @@
-//! How many elements are certainly inside at each moment, while they are left out one by one.
+//! Counts the elements that are certainly present at each moment, as elements are removed one by one.
 
 use super::{Contents, Window};
 
@@ -6,18 +6,18 @@ use super::{Contents, Window};
 const TAKEN: i32 = i32::MAX / 2;
 
 /// A segment tree over moments. Node n has the children 2n and 2n + 1, and the second half are the leaves.
-pub struct Depth(Vec<Node>);
+pub struct DepthTree(Vec<Node>);
 
 #[derive(Clone, Copy, Default)]
 struct Node {
     /// The minimum depth below this node, ignoring its ancestors.
-    least: i32,
+    minimum: i32,
     /// What this node adds to its whole range: to the depth, and to the sum of element indices.
-    more: i32,
+    delta: i32,
     sum: u32,
 }
 
-impl Depth {
+impl DepthTree {
     pub fn new(contents: &Contents) -> Self {
         let nodes = 2 * (contents.moments.never() as usize).next_power_of_two();
         Self(vec![Node::default(); nodes])
@@ -44,9 +44,9 @@ impl Depth {
         }
         while ends[0] != ends[1] {
             ends = ends.map(|node| node / 2);
-            ends.into_iter().for_each(|node| self.renew(node));
+            ends.into_iter().for_each(|node| self.recompute(node));
         }
-        self.settle(ends[0]);
+        self.update_ancestors(ends[0]);
     }
 
     /// Takes all moments of depth 0, and appends them to `clear` as ascending windows.
@@ -56,15 +56,15 @@ impl Depth {
 
     /// A node's contribution is never negative, so the ancestors of a moment of depth 0 contribute nothing.
     fn clear_below(&mut self, node: usize, clear: &mut Vec<Window>) {
-        if self.0[node].least != 0 {
+        if self.0[node].minimum != 0 {
             return;
         }
         let Some(moment) = node.checked_sub(self.0.len() / 2).map(|moment| moment as u32) else {
             self.clear_below(2 * node, clear);
             self.clear_below(2 * node + 1, clear);
-            return self.renew(node);
+            return self.recompute(node);
         };
-        self.0[node].least = TAKEN;
+        self.0[node].minimum = TAKEN;
         match clear.last_mut() {
             Some(stretch) if stretch.last + 1 == moment => stretch.last = moment,
             _ => clear.push(Window { first: moment, last: moment }),
@@ -73,40 +73,40 @@ impl Depth {
 
     /// Takes the first moment of depth 1, and returns it with its element. No moment of depth 0 may be left.
     pub fn take_alone(&mut self) -> Option<(u32, u32)> {
-        if self.0[1].least != 1 {
+        if self.0[1].minimum != 1 {
             return None;
         }
         let (mut node, moments) = (1, self.0.len() / 2);
         let mut sum = self.0[node].sum;
         while node < moments {
-            let is_left = self.0[2 * node].least + self.0[node].more == self.0[node].least;
+            let is_left = self.0[2 * node].minimum + self.0[node].delta == self.0[node].minimum;
             node = 2 * node + usize::from(!is_left);
             sum = sum.wrapping_add(self.0[node].sum);
         }
-        self.0[node].least = TAKEN;
-        self.settle(node);
+        self.0[node].minimum = TAKEN;
+        self.update_ancestors(node);
         Some(((node - moments) as u32, sum))
     }
 
     fn add(&mut self, node: usize, element: u32, times: i32) {
         let node = &mut self.0[node];
-        node.least += times;
-        node.more += times;
+        node.minimum += times;
+        node.delta += times;
         node.sum = node.sum.wrapping_add(element.wrapping_mul(times as u32));
     }
 
-    fn settle(&mut self, mut node: usize) {
+    fn update_ancestors(&mut self, mut node: usize) {
         while node > 1 {
             node /= 2;
-            let before = self.0[node].least;
-            self.renew(node);
-            if self.0[node].least == before {
+            let before = self.0[node].minimum;
+            self.recompute(node);
+            if self.0[node].minimum == before {
                 break;
             }
         }
     }
 
-    fn renew(&mut self, node: usize) {
-        self.0[node].least = self.0[2 * node].least.min(self.0[2 * node + 1].least) + self.0[node].more;
+    fn recompute(&mut self, node: usize) {
+        self.0[node].minimum = self.0[2 * node].minimum.min(self.0[2 * node + 1].minimum) + self.0[node].delta;
     }
 }

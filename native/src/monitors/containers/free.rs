@@ -1,9 +1,9 @@
-//! Moments at which nothing is in the way.
+//! Tracks the moments that no element blocks.
 
 /// A union-find structure that maps each moment to the next free moment.
-pub struct Free(Vec<u32>);
+pub struct FreeMoments(Vec<u32>);
 
-impl Free {
+impl FreeMoments {
     /// Starts with all moments below `count` free.
     pub fn new(count: u32) -> Self {
         Self((0..=count).collect())

@@ -1,39 +1,43 @@
-//! What decides all containers: an order as long as every take was answered, and what those may have taken that were not.
+//! The algorithm common to all container monitors: it resolves pending takes and minimizes conflicts.
+//!
+//! Pending takes are first assigned greedily to the elements that must be removed, earliest deadline first. If that
+//! gives no linearization, the problem is relaxed so that pending takes may remove any number of elements. A conflict
+//! in the relaxed problem refutes the history; otherwise it is left undecided.
 
 mod both_orders;
 pub mod contents;
 mod depth;
+mod earliest_end;
+mod empty_takes;
 mod free;
-mod least;
 mod marks;
+mod minimal_core;
 mod moments;
 mod nested;
 mod pile;
 mod pool;
-mod soonest;
-mod vain;
 mod waiting;
 
-pub use both_orders::in_both;
+pub use both_orders::merge_orders;
 use contents::LOOK;
 pub use contents::{Contents, Element};
-use depth::Depth;
-pub use free::Free;
-use least::least;
+use depth::DepthTree;
+pub use earliest_end::EarliestEnd;
+pub use empty_takes::{empty_moments, EmptyTakes};
+pub use free::FreeMoments;
+use minimal_core::minimal_core;
 pub use moments::Window;
-pub use nested::Nested;
+pub use nested::NestedOrder;
 pub use pile::Pile;
 pub use pool::Pool;
-pub use soonest::Soonest;
-pub use vain::{vain_moments, Vain};
-use waiting::Waiting;
+use waiting::WindowTree;
 
 use super::{Decision, Operations, NEVER};
 
 /// Operations that conflict when combined with all other operations on the same elements.
-pub struct Clash(pub Vec<u32>);
+pub struct Conflict(pub Vec<u32>);
 
-impl Clash {
+impl Conflict {
     pub fn between(contents: &Contents, elements: impl IntoIterator<Item = u32>) -> Self {
         Self(elements.into_iter().map(|each| contents.elements[each as usize].adder).collect())
     }
@@ -55,69 +59,69 @@ impl Clash {
 }
 
 /// The parts of the algorithm that depend on the kind of container.
-pub struct Kind {
+pub struct Discipline {
     /// Returns a linearization or a conflict.
-    pub order: fn(&Contents) -> Result<Vec<u32>, Clash>,
+    pub order: fn(&Contents) -> Result<Vec<u32>, Conflict>,
     /// Returns for each element the moment by which other results require it to be removed.
-    pub due: fn(&Contents) -> Vec<u32>,
+    pub deadlines: fn(&Contents) -> Vec<u32>,
     /// Returns the operations that impose the given (deadline, element) pairs.
-    pub because: fn(&Contents, &[(u32, u32)]) -> Vec<u32>,
+    pub evidence: fn(&Contents, &[(u32, u32)]) -> Vec<u32>,
 }
 
 /// Returns the operation that completes at each deadline, for containers in which one operation imposes it.
-pub fn of_one(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
+pub fn completing_operations(contents: &Contents, dues: &[(u32, u32)]) -> Vec<u32> {
     dues.iter().map(|&(due, _)| contents.moments.ends[due as usize]).collect()
 }
 
-pub fn decide(kind: &Kind, operations: &Operations) -> Decision {
+pub fn decide(discipline: &Discipline, operations: &Operations) -> Decision {
     let mut contents = match Contents::of(operations) {
         Ok(contents) => contents,
         Err(decision) => return decision,
     };
-    match order(kind, &mut contents) {
+    match order(discipline, &mut contents) {
         Ok(Some(order)) => Decision::Order(order),
-        Ok(None) => Decision::Open,
-        Err(clash) => refusal(kind, operations, &contents, clash),
+        Ok(None) => Decision::Undecided,
+        Err(conflict) => minimize(discipline, operations, &contents, conflict),
     }
 }
 
 /// Returns a linearization, or None if it is unclear which elements the pending takes removed.
-fn order(kind: &Kind, contents: &mut Contents) -> Result<Option<Vec<u32>>, Clash> {
-    if contents.unheard.is_empty() {
-        return (kind.order)(contents).map(Some);
+fn order(discipline: &Discipline, contents: &mut Contents) -> Result<Option<Vec<u32>>, Conflict> {
+    if contents.pending_takes.is_empty() {
+        return (discipline.order)(contents).map(Some);
     }
-    taken_in_time(kind, contents)?;
-    if let Ok(order) = (kind.order)(contents) {
+    assign_pending_takes(discipline, contents)?;
+    if let Ok(order) = (discipline.order)(contents) {
         return Ok(Some(order));
     }
-    taken_at_will(contents);
-    (kind.order)(contents).map(|_| None)
+    relax_pending_takes(contents);
+    (discipline.order)(contents).map(|_| None)
 }
 
 /// Assigns pending takes to the elements that must be removed, the earliest take to the earliest deadline.
-fn taken_in_time(kind: &Kind, contents: &mut Contents) -> Result<(), Clash> {
-    let (due, last) = ((kind.due)(contents), contents.moments.last());
-    let stayed = (0..).zip(&contents.elements).filter(|(_, element)| element.taker == NEVER);
-    let dues = stayed.map(|(each, _)| (due[each as usize], each));
+fn assign_pending_takes(discipline: &Discipline, contents: &mut Contents) -> Result<(), Conflict> {
+    let (due, last) = ((discipline.deadlines)(contents), contents.moments.last());
+    let remaining = (0..).zip(&contents.elements).filter(|(_, element)| element.taker == NEVER);
+    let dues = remaining.map(|(each, _)| (due[each as usize], each));
     let mut dues: Vec<(u32, u32)> = dues.filter(|&(due, _)| due < last).collect();
     dues.sort_unstable();
     let begins = |each: u32| contents.moments.windows[each as usize].first;
-    let in_time = dues.iter().zip(&contents.unheard).take_while(|(&(due, _), &each)| begins(each) <= due).count();
+    let in_time = dues.iter().zip(&contents.pending_takes).take_while(|(&(due, _), &each)| begins(each) <= due).count();
     if in_time < dues.len() {
         let late = &dues[..=in_time];
         let adders = late.iter().map(|&(_, element)| contents.elements[element as usize].adder);
-        return Err(Clash(adders.chain((kind.because)(contents, late)).collect()));
+        return Err(Conflict(adders.chain((discipline.evidence)(contents, late)).collect()));
     }
     for (at, (_, element)) in dues.into_iter().enumerate() {
-        let taker = contents.unheard[at];
+        let taker = contents.pending_takes[at];
         contents.take(element as usize, taker, contents.moments.windows[taker as usize]);
     }
     Ok(())
 }
 
 /// Allows every remaining element to be removed at any time after the first pending take began.
-fn taken_at_will(contents: &mut Contents) {
-    let first = contents.moments.windows[contents.unheard[0] as usize].first;
+fn relax_pending_takes(contents: &mut Contents) {
+    let first = contents.moments.windows[contents.pending_takes[0] as usize].first;
     let (last, never) = (contents.moments.last(), contents.moments.never());
     for element in 0..contents.elements.len() {
         if contents.elements[element].taken.last >= last {
@@ -127,22 +131,23 @@ fn taken_at_will(contents: &mut Contents) {
 }
 
 /// Shrinks a conflict to a minimal core, first by whole elements and then by peeks.
-fn refusal(kind: &Kind, operations: &Operations, contents: &Contents, clash: Clash) -> Decision {
-    let is_refused = |core: &[u32]| {
-        let mut part = [core, &contents.unheard].concat();
+fn minimize(discipline: &Discipline, operations: &Operations, contents: &Contents, conflict: Conflict) -> Decision {
+    let is_refuted = |core: &[u32]| {
+        let mut part = [core, &contents.pending_takes].concat();
         part.sort_unstable();
         part.dedup();
-        Contents::of(&operations.only(&part)).is_ok_and(|mut contents| order(kind, &mut contents).is_err())
+        Contents::of(&operations.only(&part)).is_ok_and(|mut contents| order(discipline, &mut contents).is_err())
     };
     let about = |each: &u32| contents.element(operations, *each);
-    let mut elements: Vec<u32> = clash.0.iter().filter_map(about).collect();
+    let mut elements: Vec<u32> = conflict.0.iter().filter_map(about).collect();
     elements.sort_unstable();
     elements.dedup();
-    let stories = elements.into_iter().map(|each| contents.story(each).collect());
-    let vain = clash.0.iter().filter(|each| about(each).is_none()).map(|&each| vec![each]);
-    let core = least(stories.chain(vain).collect(), |some: &[Vec<u32>]| is_refused(&some.concat())).concat();
+    let groups = elements.into_iter().map(|each| contents.operations_on(each).collect());
+    let empty_takes = conflict.0.iter().filter(|each| about(each).is_none()).map(|&each| vec![each]);
+    let core =
+        minimal_core(groups.chain(empty_takes).collect(), |some: &[Vec<u32>]| is_refuted(&some.concat())).concat();
     let (looks, others): (Vec<u32>, Vec<u32>) =
-        core.into_iter().partition(|&each| operations.deed[each as usize] == LOOK);
-    let looks = least(looks, |some| is_refused(&[some, &others].concat()));
+        core.into_iter().partition(|&each| operations.kind[each as usize] == LOOK);
+    let looks = minimal_core(looks, |some| is_refuted(&[some, &others].concat()));
     Decision::core([looks, others].concat())
 }

@@ -1,6 +1,7 @@
-//! Real time as a row of moments: one just before each end of an operation, and one after all.
+//! Discretizes real time into moments: one just before each completion, and one after the last.
 //!
-//! What happens between two ends may as well happen just before the later one, so no order needs more of them.
+//! Anything that happens between two completions can be delayed until just before the later one, so these moments are
+//! enough to express every linearization.
 
 use crate::monitors::{Operations, NEVER};
 

@@ -1,11 +1,11 @@
-//! An order in which elements come and go between operations on others that they must not cross.
+//! Builds a linearization in which element lifetimes nest between marks that they must not cross.
 
 use super::marks::Marks;
 use super::{Contents, Element};
 use crate::parted::parted;
 
 /// A partial linearization, as a moment and a position within that moment for each operation.
-pub struct Nested {
+pub struct NestedOrder {
     placed: Vec<(u32, i32, u32)>,
     /// The lowest and highest position used at each moment.
     ends: Vec<(i32, i32)>,
@@ -13,12 +13,12 @@ pub struct Nested {
     marks: Marks,
 }
 
-impl Nested {
+impl NestedOrder {
     /// Starts with the operations that found the container empty, at moments when no element is certainly present.
-    pub fn new(contents: &Contents, vain: Vec<(u32, u32)>) -> Self {
+    pub fn new(contents: &Contents, empty_takes: Vec<(u32, u32)>) -> Self {
         let moments = contents.moments.never() as usize + 1;
         let mut this = Self { placed: vec![], ends: vec![(0, 0); moments], marks: Marks::new(moments) };
-        for (moment, each) in vain {
+        for (moment, each) in empty_takes {
             this.behind(moment, each);
             this.mark(moment);
         }

@@ -1,15 +1,15 @@
-//! Elements that lie on each other, from the bottom to the top.
+//! Orders the elements of a stack from the bottom up.
 
 use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
-use super::{Contents, Depth, Element, Waiting, Window};
+use super::{Contents, DepthTree, Element, Window, WindowTree};
 use crate::monitors::NEVER;
 
 /// The fields needed when an element's last operation gets its moment, stored together to cost one cache miss.
 #[derive(Clone, Copy)]
-struct Lying {
+struct Entry {
     /// The number of its operations that have no moment yet.
     left: u32,
     /// It is certainly present strictly between these moments.
@@ -18,14 +18,14 @@ struct Lying {
 }
 
 pub struct Pile {
-    depth: Depth,
+    depth: DepthTree,
     /// (operation, element) pairs sorted by window start, followed by a second copy of each element's peeks.
     operations: Vec<(u32, u32)>,
-    waiting: Waiting,
+    waiting: WindowTree,
     /// The ranges in `operations` of the sorted pairs and of each element's peeks.
     all: Range<usize>,
     looks: Vec<Range<u32>>,
-    lying: Vec<Lying>,
+    entries: Vec<Entry>,
     /// The moment at which each operation takes effect, or NEVER if it has none yet.
     pub moments: Vec<u32>,
     /// The moments at which each element is the only one present.
@@ -38,7 +38,7 @@ impl Pile {
         for &each in elements {
             let element = &contents.elements[each as usize];
             operations.push((element.added, element.adder, each));
-            operations.extend(contents.shows(each).map(|(show, window)| (window, show, each)));
+            operations.extend(contents.observations(each).map(|(observer, window)| (window, observer, each)));
         }
         operations.sort_unstable_by_key(|&(window, operation, _)| u64::from(window.first) << 32 | u64::from(operation));
         let all = 0..operations.len();
@@ -46,22 +46,23 @@ impl Pile {
         for &each in elements {
             let begin = operations.len();
             let count = contents.looks(each as usize).len();
-            operations.extend(contents.shows(each).take(count).map(|(show, window)| (window, show, each)));
+            operations
+                .extend(contents.observations(each).take(count).map(|(observer, window)| (window, observer, each)));
             looks[each as usize] = begin as u32..operations.len() as u32;
         }
-        let waiting = Waiting::new(operations.iter().map(|&(window, _, _)| window));
-        let lying = |each: &Element| Lying { left: 0, after: each.added.last, before: each.taken.first };
+        let waiting = WindowTree::new(operations.iter().map(|&(window, _, _)| window));
+        let entries = |each: &Element| Entry { left: 0, after: each.added.last, before: each.taken.first };
         let mut this = Self {
-            depth: Depth::new(contents),
+            depth: DepthTree::new(contents),
             operations: operations.into_iter().map(|(_, operation, element)| (operation, element)).collect(),
             waiting,
             all,
             looks,
-            lying: contents.elements.iter().map(lying).collect(),
+            entries: contents.elements.iter().map(entries).collect(),
             moments: vec![NEVER; contents.moments.windows.len()],
             alone: FxHashMap::default(),
         };
-        this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.lying[element as usize].left += 1);
+        this.operations[this.all.clone()].iter().for_each(|&(_, element)| this.entries[element as usize].left += 1);
         elements.iter().for_each(|&each| this.count(each, 1));
         this
     }
@@ -74,15 +75,19 @@ impl Pile {
         while order.len() < elements.len() {
             clear.reverse();
             self.depth.take_clear(&mut clear);
-            clear.drain(..).for_each(|stretch| self.serve(self.all.clone(), stretch, &mut free));
+            clear.drain(..).for_each(|stretch| self.assign(self.all.clone(), stretch, &mut free));
             if free.is_empty() {
                 let Some((moment, element)) = self.depth.take_alone() else {
-                    return Err(elements.iter().copied().filter(|&each| self.lying[each as usize].left > 0).collect());
+                    return Err(elements
+                        .iter()
+                        .copied()
+                        .filter(|&each| self.entries[each as usize].left > 0)
+                        .collect());
                 };
                 let moment = Window { first: moment, last: moment };
                 self.alone.entry(element).or_default().push(moment);
                 let looks = &self.looks[element as usize];
-                self.serve(looks.start as usize..looks.end as usize, moment, &mut free);
+                self.assign(looks.start as usize..looks.end as usize, moment, &mut free);
             }
             if let Some(element) = free.pop() {
                 self.count(element, -1);
@@ -94,20 +99,20 @@ impl Pile {
     }
 
     /// Assigns a moment in `stretch` to each operation in `among` that allows it. Adds finished elements to `free`.
-    fn serve(&mut self, mut among: Range<usize>, stretch: Window, free: &mut Vec<u32>) {
+    fn assign(&mut self, mut among: Range<usize>, stretch: Window, free: &mut Vec<u32>) {
         while let Some((found, moment)) = self.waiting.take(among.clone(), stretch) {
             among.start = found + 1;
             let (operation, element) = self.operations[found];
             if self.moments[operation as usize] == NEVER {
                 self.moments[operation as usize] = moment;
-                self.lying[element as usize].left -= 1;
-                free.extend((self.lying[element as usize].left == 0).then_some(element));
+                self.entries[element as usize].left -= 1;
+                free.extend((self.entries[element as usize].left == 0).then_some(element));
             }
         }
     }
 
     fn count(&mut self, element: u32, times: i32) {
-        let Lying { after, before, .. } = self.lying[element as usize];
+        let Entry { after, before, .. } = self.entries[element as usize];
         self.depth.count(element, times, after, before);
     }
 }

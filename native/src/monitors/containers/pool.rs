@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::contents::{ADD, TAKE};
-use crate::monitors::{Object, Operations, NULL, UNTOLD};
+use crate::monitors::{Object, Operations, NULL, UNKNOWN};
 
 /// A pending take removes an element that is never observed again. It does not matter which one.
 #[derive(Default)]
@@ -17,37 +17,37 @@ pub struct Pool {
 
 impl Object for Pool {
     /// The result is nondeterministic, so `replay` uses the recorded result instead.
-    fn answer(&mut self, _: u8, _: u32, _: u32) -> Option<u32> {
+    fn apply(&mut self, _: u8, _: u32, _: u32) -> Option<u32> {
         None
     }
 
-    fn does(&mut self, operations: &Operations, each: usize) -> bool {
+    fn replay(&mut self, operations: &Operations, each: usize) -> bool {
         if self.rank.is_empty() {
             self.learn(operations);
         }
-        let (deed, answer) = (operations.deed[each], operations.answer[each]);
-        if deed == ADD {
+        let (kind, result) = (operations.kind[each], operations.result[each]);
+        if kind == ADD {
             self.add(operations.first[each] as usize, operations.second[each]);
-            return operations.may_answer(each, Some(NULL));
+            return operations.result_matches(each, Some(NULL));
         }
-        let Some(mut lowest) = self.waiting.first_entry() else { return operations.may_answer(each, Some(NULL)) };
+        let Some(mut lowest) = self.waiting.first_entry() else { return operations.result_matches(each, Some(NULL)) };
         let (rank, (count, unseen)) = (*lowest.key(), lowest.get_mut());
         if operations.is_pending(each) {
-            let takes = u32::from(deed == TAKE);
+            let takes = u32::from(kind == TAKE);
             if *unseen < takes {
                 return false;
             }
             (*count, *unseen) = (*count - takes, *unseen - takes);
         } else {
-            if self.rank.get(answer as usize) != Some(&rank) {
+            if self.rank.get(result as usize) != Some(&rank) {
                 return false;
             }
-            self.shown[answer as usize] -= 1;
-            if deed == TAKE {
+            self.shown[result as usize] -= 1;
+            if kind == TAKE {
                 *count -= 1;
-                self.rank[answer as usize] = UNTOLD;
+                self.rank[result as usize] = UNKNOWN;
             } else {
-                *unseen += u32::from(self.shown[answer as usize] == 0);
+                *unseen += u32::from(self.shown[result as usize] == 0);
             }
         }
         if *count == 0 {
@@ -59,10 +59,10 @@ impl Object for Pool {
 
 impl Pool {
     fn learn(&mut self, operations: &Operations) {
-        let known = || operations.answer.iter().filter(|&&answer| answer != UNTOLD);
+        let known = || operations.result.iter().filter(|&&result| result != UNKNOWN);
         let codes = operations.first.iter().chain(known()).max().map_or(1, |&code| code as usize + 1);
-        (self.shown, self.rank) = (vec![0; codes], vec![UNTOLD; codes]);
-        known().for_each(|&answer| self.shown[answer as usize] += 1);
+        (self.shown, self.rank) = (vec![0; codes], vec![UNKNOWN; codes]);
+        known().for_each(|&result| self.shown[result as usize] += 1);
     }
 
     fn add(&mut self, element: usize, rank: u32) {

@@ -1,17 +1,17 @@
-//! Windows that wait for a moment.
+//! Finds and removes windows that contain a given moment.
 
 use std::ops::Range;
 
 use super::Window;
 
 /// A segment tree over windows. Node n has the children 2n and 2n + 1, and the second half are the leaves.
-pub struct Waiting {
+pub struct WindowTree {
     first: Vec<u32>,
     /// One more than the latest end below each node, or 0 if no window is left.
     last: Vec<u32>,
 }
 
-impl Waiting {
+impl WindowTree {
     pub fn new(windows: impl ExactSizeIterator<Item = Window> + Clone) -> Self {
         let size = windows.len().next_power_of_two();
         let mut last = vec![0; 2 * size];

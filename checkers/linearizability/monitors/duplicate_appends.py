@@ -19,92 +19,92 @@ import msgspec
 
 from . import chains
 from .chains import APPEND, GET, PUT
-from .operations import UNTOLD, Core, Linearization, Operations
+from .operations import UNKNOWN, Core, Linearization, Operations
 
-MANY: Final = 8
+DUPLICATES_MAX: Final = 8
 """The maximum number of operations that may add the same observed element."""
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    namesakes = _Namesakes(operations)
-    if any(len(namesakes.adders.get(element, ())) > MANY for seen in operations.lists for element in seen):
+    matcher = _Matcher(operations)
+    if any(len(matcher.adders.get(element, ())) > DUPLICATES_MAX for seen in operations.lists for element in seen):
         return None
-    answer, named, guessed = list(operations.answer), dict[tuple[int, ...], int](), set[int]()
-    for get, deed in enumerate(operations.deed):
-        if deed == GET and not operations.is_pending(get):
-            seen = namesakes.seen_by(get)
-            answer[get] = named.setdefault(seen.adders, len(named))
+    result, named, guessed = list(operations.result), dict[tuple[int, ...], int](), set[int]()
+    for get, kind in enumerate(operations.kind):
+        if kind == GET and not operations.is_pending(get):
+            seen = matcher.seen_by(get)
+            result[get] = named.setdefault(seen.adders, len(named))
             if seen.is_guess:
                 guessed.add(get)
-    apart = msgspec.structs.replace(operations, first=range(len(operations)), answer=answer, lists=list(named))
-    found = chains.decide(apart)
+    relabeled = msgspec.structs.replace(operations, first=range(len(operations)), result=result, lists=list(named))
+    found = chains.decide(relabeled)
     if not isinstance(found, Core):
         return found
     if guessed.intersection(found.operations):
         return None
-    return Core(sorted({proof for each in found.operations for proof in namesakes.proof(each)}))
+    return Core(sorted({proof for each in found.operations for proof in matcher.proof(each)}))
 
 
-class Seen(NamedTuple):
+class Match(NamedTuple):
     """The operations matched with the elements of a get's result, and whether the match was ambiguous."""
 
     adders: tuple[int, ...]
     is_guess: bool
 
 
-class _Namesakes:
+class _Matcher:
     def __init__(self, operations: Operations) -> None:
         self.operations = operations
         self.adders: dict[int, list[int]] = {}
         """The operations that add each element."""
-        for each, deed in enumerate(operations.deed):
-            if deed != GET:
+        for each, kind in enumerate(operations.kind):
+            if kind != GET:
                 self.adders.setdefault(operations.first[each], []).append(each)
-        self.puts = [each for each, deed in enumerate(operations.deed) if deed == PUT]
+        self.puts = [each for each, kind in enumerate(operations.kind) if kind == PUT]
 
     def put_before(self, get: int) -> int | None:
         """Return the last-invoked put among those that completed before `get` began."""
         ended, began = self.operations.ended, self.operations.began[get]
         return next((each for each in reversed(self.puts) if ended[each] < began), None)
 
-    def seen_by(self, get: int) -> Seen:
+    def seen_by(self, get: int) -> Match:
         """Match each element of a get's result with the operation that added it."""
         found: list[int] = []
         is_guess, taken = False, set[int]()
         ended = self.operations.ended.__getitem__
-        for element in self.operations.lists[self.operations.answer[get]]:
+        for element in self.operations.lists[self.operations.result[get]]:
             adders = self.adders.get(element, [])
             if len(adders) < 2:
-                found.append(adders[0] if adders else UNTOLD)
+                found.append(adders[0] if adders else UNKNOWN)
                 continue
             adders = [each for each in adders if self.may_be_seen(get, each, found[0] if found else None)]
             in_turn = all(ended(one) <= ended(other) for one, other in pairwise(adders))
             is_guess |= len(adders) > 1 and not (in_turn and not self.puts)
-            found.append(next((each for each in sorted(adders, key=ended) if each not in taken), UNTOLD))
+            found.append(next((each for each in sorted(adders, key=ended) if each not in taken), UNKNOWN))
             taken.add(found[-1])
-        return Seen(tuple(found), is_guess)
+        return Match(tuple(found), is_guess)
 
     def may_be_seen(self, get: int, adder: int, first: int | None) -> bool:
         """Return whether `get` can have observed `adder`: as the first element if `first` is None, else after `first`."""
-        deed, began, ended = self.operations.deed, self.operations.began, self.operations.ended
+        kind, began, ended = self.operations.kind, self.operations.began, self.operations.ended
         if began[adder] > ended[get]:
             return False
         if first is None:
             put = self.put_before(get)
-            return put is None or (deed[adder] == PUT and ended[adder] > began[put])
-        if first == UNTOLD:
+            return put is None or (kind[adder] == PUT and ended[adder] > began[put])
+        if first == UNKNOWN:
             return True
-        return deed[adder] == APPEND and (deed[first] == APPEND or ended[adder] > began[first])
+        return kind[adder] == APPEND and (kind[first] == APPEND or ended[adder] > began[first])
 
     def proof(self, operation: int) -> Iterator[int]:
         """Yield an operation, and the operations that justify the match of its elements."""
         yield operation
-        if self.operations.deed[operation] != GET:
+        if self.operations.kind[operation] != GET:
             return
-        seen: Sequence[int] = self.operations.lists[self.operations.answer[operation]]
-        namesakes = [adders for element in seen if len(adders := self.adders.get(element, [])) > 1]
-        for adders in namesakes:
+        seen: Sequence[int] = self.operations.lists[self.operations.result[operation]]
+        duplicates = [adders for element in seen if len(adders := self.adders.get(element, [])) > 1]
+        for adders in duplicates:
             yield from adders
-        put = self.put_before(operation) if namesakes else None
+        put = self.put_before(operation) if duplicates else None
         if put is not None:
             yield put

@@ -1,24 +1,24 @@
-//! When operations found a container empty: at moments at which no element is certainly inside.
+//! Places the takes and peeks that found a container empty, at moments when no element is certainly present.
 //!
-//! Such a moment parts a history: what can have gone by then did so, and all else came afterwards.
+//! Each such moment splits the history: elements that can be removed by then are, and all others are added afterwards.
 
-use super::{Clash, Contents, Free};
+use super::{Conflict, Contents, FreeMoments};
 
 /// Returns the earliest possible (moment, operation) for each operation that found the container empty.
-pub fn vain_moments(contents: &Contents, free: &mut Free) -> Result<Vec<(u32, u32)>, Clash> {
-    if contents.vain.is_empty() {
+pub fn empty_moments(contents: &Contents, free: &mut FreeMoments) -> Result<Vec<(u32, u32)>, Conflict> {
+    if contents.empty_takes.is_empty() {
         return Ok(vec![]);
     }
     contents.elements.iter().for_each(|element| free.close(element.added.last, element.taken.first));
     let mut found = |&each: &u32| {
         let window = contents.moments.windows[each as usize];
         let moment = Some(free.next(window.first)).filter(|&moment| moment <= window.last);
-        moment.map(|moment| (moment, each)).ok_or_else(|| Clash::covered(contents, each, window, |_| true))
+        moment.map(|moment| (moment, each)).ok_or_else(|| Conflict::covered(contents, each, window, |_| true))
     };
-    contents.vain.iter().map(&mut found).collect()
+    contents.empty_takes.iter().map(&mut found).collect()
 }
 
-pub struct Vain {
+pub struct EmptyTakes {
     /// The chosen empty moments in ascending order, and for each moment the number of them before it.
     moments: Vec<u32>,
     before: Vec<u32>,
@@ -26,11 +26,11 @@ pub struct Vain {
     steps: Vec<(usize, u32)>,
 }
 
-impl Vain {
+impl EmptyTakes {
     /// O(elements + moments).
-    pub fn of(contents: &Contents) -> Result<Self, Clash> {
+    pub fn of(contents: &Contents) -> Result<Self, Conflict> {
         let never = contents.moments.never();
-        let chosen = vain_moments(contents, &mut Free::new(never))?;
+        let chosen = empty_moments(contents, &mut FreeMoments::new(never))?;
         let mut before = vec![0; never as usize + 1];
         chosen.iter().for_each(|&(moment, _)| before[moment as usize + 1] = 1);
         let moments = (0..never).filter(|&moment| before[moment as usize + 1] == 1).collect();
@@ -58,8 +58,8 @@ impl Vain {
     }
 
     /// Returns all operations ordered by step. Within a step, adds come first and empty results last.
-    pub fn row(&self, adds: &[(usize, u32)], shows: &[(usize, u32)]) -> Vec<u32> {
+    pub fn order(&self, adds: &[(usize, u32)], observations: &[(usize, u32)]) -> Vec<u32> {
         let steps = self.before.len() + self.moments.len();
-        crate::parted::parted(adds.iter().chain(shows).chain(&self.steps).copied(), steps).0
+        crate::parted::parted(adds.iter().chain(observations).chain(&self.steps).copied(), steps).0
     }
 }

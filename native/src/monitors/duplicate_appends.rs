@@ -1,41 +1,45 @@
-//! Lists in which elements come again: who added which of them, as far as the times tell.
+//! Linearizability of append-only lists with duplicate elements.
 //!
-//! What was added after a look was not seen by it, nor was what was added before the list began anew. Where nobody ever
-//! put, of two who added the same the one who both began and ended first may be taken for the one who is seen first.
+//! Uses real-time order to match each observed element to one append, then runs the algorithm for unique elements
+//! (`chains`). If a match was ambiguous, a linearization is still valid, but a refutation that depends on it is
+//! discarded. Gives up if more than `DUPLICATES_MAX` operations append the same observed element.
+//!
+//! A get cannot observe an element that was added after it, or before the last put. In a history without puts, if one
+//! of two equal appends both began and completed first, it can be matched with the first occurrence without loss of
+//! generality.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::chains::{self, APPEND, GET, PUT};
 use super::lists::Lists;
-use super::{Decision, Operations, NEVER, UNTOLD};
+use super::{Decision, Operations, NEVER, UNKNOWN};
 use crate::parted::parted;
 
 /// The maximum number of operations that may add the same observed element.
-const MANY: usize = 8;
+const DUPLICATES_MAX: usize = 8;
 
 pub fn decide(operations: &Operations) -> Decision {
-    let namesakes = Namesakes::of(operations);
-    let Some(doubtful) = namesakes.doubtful() else { return Decision::Open };
-    let mut apart = Operations { first: (0..operations.len() as u32).collect(), ..operations.clone() };
+    let matcher = Matcher::of(operations);
+    let Some(ambiguous) = matcher.ambiguous() else { return Decision::Undecided };
+    let mut relabeled = Operations { first: (0..operations.len() as u32).collect(), ..operations.clone() };
     let (mut named, mut codes, mut guessed) = (Lists::default(), HashMap::new(), vec![false; operations.len()]);
-    for get in (0..operations.len()).filter(|&each| operations.deed[each] == GET && !operations.is_pending(each)) {
-        let answer = operations.answer[get];
-        let (adders, is_guess) = namesakes.seen_by(get, doubtful.of(answer));
+    for get in (0..operations.len()).filter(|&each| operations.kind[each] == GET && !operations.is_pending(each)) {
+        let result = operations.result[get];
+        let (adders, is_guess) = matcher.seen_by(get, ambiguous.of(result));
         guessed[get] = is_guess;
-        apart.answer[get] = *codes
-            .entry((answer, adders))
-            .or_insert_with_key(|(_, adders)| named.push(namesakes.named(answer, adders)));
+        relabeled.result[get] =
+            *codes.entry((result, adders)).or_insert_with_key(|(_, adders)| named.push(matcher.named(result, adders)));
     }
-    apart.lists = Arc::new(named);
-    match chains::decide(&apart) {
-        Decision::Core(core) if core.iter().any(|&each| guessed[each as usize]) => Decision::Open,
-        Decision::Core(core) => Decision::core(core.iter().flat_map(|&each| namesakes.proof(each)).collect()),
+    relabeled.lists = Arc::new(named);
+    match chains::decide(&relabeled) {
+        Decision::Core(core) if core.iter().any(|&each| guessed[each as usize]) => Decision::Undecided,
+        Decision::Core(core) => Decision::core(core.iter().flat_map(|&each| matcher.proof(each)).collect()),
         decision => decision,
     }
 }
 
-struct Namesakes<'a> {
+struct Matcher<'a> {
     operations: &'a Operations,
     /// The adding operations grouped by element, and the offsets of the groups.
     adders: (Vec<u32>, Vec<u32>),
@@ -44,13 +48,13 @@ struct Namesakes<'a> {
     has_puts: bool,
 }
 
-impl<'a> Namesakes<'a> {
+impl<'a> Matcher<'a> {
     fn of(operations: &'a Operations) -> Self {
-        let adds = (0..operations.len()).filter(|&each| operations.deed[each] != GET);
+        let adds = (0..operations.len()).filter(|&each| operations.kind[each] != GET);
         let count = adds.clone().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
         let adders = parted(adds.clone().map(|each| (operations.first[each] as usize, each as u32)), count);
         let mut put = vec![NEVER; operations.latest() as usize + 1];
-        for each in adds.filter(|&each| operations.deed[each] == PUT && !operations.is_pending(each)) {
+        for each in adds.filter(|&each| operations.kind[each] == PUT && !operations.is_pending(each)) {
             put[operations.ended[each] as usize] = each as u32;
         }
         let mut latest = None;
@@ -58,7 +62,7 @@ impl<'a> Namesakes<'a> {
             latest = latest.max(Some(*here).filter(|&each| each != NEVER)); // indices are in invocation order
             *here = latest.unwrap_or(NEVER);
         }
-        Self { operations, adders, put, has_puts: operations.deed.contains(&PUT) }
+        Self { operations, adders, put, has_puts: operations.kind.contains(&PUT) }
     }
 
     fn adders_of(&self, element: u32) -> &[u32] {
@@ -68,12 +72,12 @@ impl<'a> Namesakes<'a> {
     }
 
     /// Returns the positions of duplicated elements in each result, or None if one exceeds `DUPLICATES_MAX`.
-    fn doubtful(&self) -> Option<Lists> {
+    fn ambiguous(&self) -> Option<Lists> {
         let mut found = Lists::default();
-        for answer in 0..self.operations.lists.len() as u32 {
+        for result in 0..self.operations.lists.len() as u32 {
             let many = |element: &u32| self.adders_of(*element).len();
-            let seen = self.operations.lists.of(answer);
-            if seen.iter().any(|element| many(element) > MANY) {
+            let seen = self.operations.lists.of(result);
+            if seen.iter().any(|element| many(element) > DUPLICATES_MAX) {
                 return None;
             }
             found.push((0..).zip(seen).filter(|(_, element)| many(element) > 1).map(|(at, _)| at));
@@ -83,56 +87,56 @@ impl<'a> Namesakes<'a> {
 
     /// Matches the elements at `places` in a `GET` with their adders. Also returns whether the match was ambiguous.
     fn seen_by(&self, get: usize, places: &[u32]) -> (Vec<u32>, bool) {
-        let seen = self.operations.lists.of(self.operations.answer[get]);
+        let seen = self.operations.lists.of(self.operations.result[get]);
         let (mut found, mut is_guess, mut taken) = (vec![], false, HashSet::new());
         for &at in places {
             let first = if places[0] == 0 { found.first() } else { self.adders_of(seen[0]).first() };
-            let first = (at > 0).then(|| first.copied().unwrap_or(UNTOLD));
+            let first = (at > 0).then(|| first.copied().unwrap_or(UNKNOWN));
             let adders = self.adders_of(seen[at as usize]).iter().copied();
             let mut adders: Vec<u32> = adders.filter(|&each| self.may_be_seen(get, each, first)).collect();
             let ended = |each: &u32| self.operations.ended[*each as usize];
             is_guess |= adders.len() > 1 && !(!self.has_puts && adders.is_sorted_by_key(ended));
             adders.sort_by_key(ended);
-            found.push(adders.into_iter().find(|&each| taken.insert(each)).unwrap_or(UNTOLD));
+            found.push(adders.into_iter().find(|&each| taken.insert(each)).unwrap_or(UNKNOWN));
         }
         (found, is_guess)
     }
 
     /// Returns whether `get` can have observed `adder`: as the first element if `first` is None, else after `first`.
     fn may_be_seen(&self, get: usize, adder: u32, first: Option<u32>) -> bool {
-        let Operations { deed, began, ended, .. } = self.operations;
+        let Operations { kind, began, ended, .. } = self.operations;
         let (put, adder) = (self.put[began[get] as usize], adder as usize);
         began[adder] < ended[get]
             && match first {
                 None if put == NEVER => true,
-                None => deed[adder] == PUT && ended[adder] > began[put as usize],
-                Some(UNTOLD) => true,
-                Some(first) if deed[first as usize] == PUT => {
-                    deed[adder] == APPEND && ended[adder] > began[first as usize]
+                None => kind[adder] == PUT && ended[adder] > began[put as usize],
+                Some(UNKNOWN) => true,
+                Some(first) if kind[first as usize] == PUT => {
+                    kind[adder] == APPEND && ended[adder] > began[first as usize]
                 }
-                Some(_) => deed[adder] == APPEND,
+                Some(_) => kind[adder] == APPEND,
             }
     }
 
     /// Returns a result with each element replaced by the operation that added it.
-    fn named(&self, answer: u32, adders: &[u32]) -> Vec<u32> {
+    fn named(&self, result: u32, adders: &[u32]) -> Vec<u32> {
         let mut adders = adders.iter().copied();
         let name = |&element: &u32| match *self.adders_of(element) {
-            [] => UNTOLD,
+            [] => UNKNOWN,
             [only] => only,
             _ => adders.next().expect("each duplicate was matched"),
         };
-        self.operations.lists.of(answer).iter().map(name).collect()
+        self.operations.lists.of(result).iter().map(name).collect()
     }
 
     /// Returns an operation, and the operations that justify the match of its elements.
     fn proof(&self, operation: u32) -> Vec<u32> {
         let mut found = vec![operation];
         let number = operation as usize;
-        if self.operations.deed[number] == GET {
-            let seen = self.operations.lists.of(self.operations.answer[number]);
-            let namesakes = seen.iter().map(|&element| self.adders_of(element)).filter(|adders| adders.len() > 1);
-            found.extend(namesakes.flatten());
+        if self.operations.kind[number] == GET {
+            let seen = self.operations.lists.of(self.operations.result[number]);
+            let duplicates = seen.iter().map(|&element| self.adders_of(element)).filter(|adders| adders.len() > 1);
+            found.extend(duplicates.flatten());
             if found.len() > 1 {
                 let put = self.put[self.operations.began[number] as usize];
                 found.extend(Some(put).filter(|&each| each != NEVER));

@@ -8,19 +8,19 @@ from .contents import Element
 from .moments import Window
 
 
-class Clash(Exception):  # a result, not an error
+class Conflict(Exception):  # a result, not an error
     """Raised with operations that conflict when combined with all other operations on the same elements."""
 
     def __init__(self, operations: Iterable[int]) -> None:
         self.operations = list(operations)
 
     @classmethod
-    def between(cls, *elements: Element) -> Clash:
+    def between(cls, *elements: Element) -> Conflict:
         """Return a conflict between these elements."""
         return cls(element.adder for element in elements)
 
     @classmethod
-    def covered(cls, among: Iterable[Element], operation: int, window: Window) -> Clash:
+    def covered(cls, among: Iterable[Element], operation: int, window: Window) -> Conflict:
         """Return the conflict of `operation` with elements of `among` whose lifetimes together cover its window."""
         by_end = sorted(among, key=lambda element: element.added.last)
         moment, came, cover = window.first, 0, list[Element]()

@@ -11,22 +11,22 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from .arrangement import Arrangement
-from .cell import CAS, WRITE, found, left
 from .operations import NULL, Operations
+from .register_ops import CAS, WRITE, observed_value, written_value
 
-TIMES: Final = 8
+ATTEMPTS_MAX: Final = 8
 """The maximum number of orders of the other operations to try."""
 
 
-def refused(operations: Operations) -> list[int]:
+def find_failed_cas(operations: Operations) -> list[int]:
     """Return every `cas` that returned false, in invocation order."""
-    return [each for each in range(len(operations)) if operations.deed[each] == CAS and not operations.answer[each]]
+    return [each for each in range(len(operations)) if operations.kind[each] == CAS and not operations.result[each]]
 
 
-def placed(operations: Operations, others: Arrangement) -> list[int] | None:
+def insert_failed_cas(operations: Operations, others: Arrangement) -> list[int] | None:
     """Return a linearization of `others` and all failed `cas` operations, or None if one of them does not fit."""
-    for _ in range(TIMES):
-        order, stuck = _placed_in(operations, others.order())
+    for _ in range(ATTEMPTS_MAX):
+        order, stuck = _insert_into(operations, others.order())
         if order is not None:
             return order
         if not others.timetable.fill((operations.began[each], operations.ended[each]) for each in stuck):
@@ -34,62 +34,62 @@ def placed(operations: Operations, others: Arrangement) -> list[int] | None:
     return None
 
 
-def _placed_in(operations: Operations, order: Sequence[int]) -> tuple[list[int] | None, list[int]]:
+def _insert_into(operations: Operations, order: Sequence[int]) -> tuple[list[int] | None, list[int]]:
     """Insert each failed `cas` as early as possible. Return the new order, or None and those that do not fit."""
     gaps, gap, least = _Gaps(operations, order), dict[int, int](), 0
     unexplained: dict[int, list[int]] = {}
     stuck = list[int]()
-    mine = refused(operations)
-    by_end = sorted(mine, key=operations.ended.__getitem__, reverse=True)
-    for each in mine:
+    failed = find_failed_cas(operations)
+    by_end = sorted(failed, key=operations.ended.__getitem__, reverse=True)
+    for each in failed:
         began, latest = operations.began[each], gaps.latest[operations.ended[each]]
         while operations.ended[by_end[-1]] < began:
             least = max(least, gap[by_end.pop()])
         since = max(least, gaps.earliest[began])
         gap[each] = gaps.first_without(operations.first[each], since)
         if gap[each] > latest:
-            gap[each] = gaps.last_like(since)
+            gap[each] = gaps.last_with_same_value(since)
             if gap[each] > latest:
                 gap[each] = since
                 stuck.append(each)
             else:
                 unexplained.setdefault(gap[each], []).append(each)
-    writes = _replaced(operations, unexplained, _unseen(operations, order, mine))
+    writes = _assign_writes(operations, unexplained, _unobserved_writes(operations, order, failed))
     if stuck or writes is None:
         by_gap = sorted((at, operations.ended[each], each) for at, some in unexplained.items() for each in some)
         return None, stuck or [each for _, _, each in by_gap]
     places = {each: (2 * at + 1, 0) for at, each in enumerate(order)}
     places |= {write: (2 * at, 1) for at, write in writes.items()}
-    for each in mine:
+    for each in failed:
         write = writes.get(gap[each])
         places[each] = 2 * gap[each], 0 if write is None or operations.ended[each] < operations.began[write] else 2
     return sorted(sorted(places), key=places.__getitem__), []
 
 
-def _unseen(operations: Operations, order: Sequence[int], mine: Sequence[int]) -> list[int]:
+def _unobserved_writes(operations: Operations, order: Sequence[int], failed: Sequence[int]) -> list[int]:
     """Return the pending writes outside `order` whose value no failed `cas` expected, in invocation order."""
-    seen, expected = set(order), {operations.first[each] for each in mine}
+    seen, expected = set(order), {operations.first[each] for each in failed}
     return [
         each
         for each in range(len(operations))
         if operations.is_pending(each)
-        and operations.deed[each] == WRITE
+        and operations.kind[each] == WRITE
         and each not in seen
         and operations.first[each] not in expected
     ]
 
 
-def _replaced(
-    operations: Operations, unexplained: Mapping[int, Sequence[int]], unseen: Sequence[int]
+def _assign_writes(
+    operations: Operations, unexplained: Mapping[int, Sequence[int]], unobserved_writes: Sequence[int]
 ) -> dict[int, int] | None:
     """Assign to each gap a pending write that can precede its failed `cas` operations; None if there are too few."""
-    latest = {gap: min(operations.ended[each] for each in refused) for gap, refused in unexplained.items()}
+    latest = {gap: min(operations.ended[each] for each in members) for gap, members in unexplained.items()}
     first = sorted(latest, key=lambda gap: (latest[gap], gap))
-    if len(unseen) < len(first) or any(
-        operations.began[write] > latest[gap] for gap, write in zip(first, unseen, strict=False)
+    if len(unobserved_writes) < len(first) or any(
+        operations.began[write] > latest[gap] for gap, write in zip(first, unobserved_writes, strict=False)
     ):
         return None
-    return dict(zip(first, unseen, strict=False))
+    return dict(zip(first, unobserved_writes, strict=False))
 
 
 class _Gaps:
@@ -107,7 +107,7 @@ class _Gaps:
         self.operations, self.order, self.end = operations, order, end
         self.held, self.earliest, self.latest = [NULL], [0] * places, [end] * places
         for at, each in enumerate(order):
-            value = left(operations, each)
+            value = written_value(operations, each)
             self.held.append(self.held[-1] if value is None else value)
             self.latest[operations.began[each]] = at
             if not operations.is_pending(each):
@@ -119,10 +119,10 @@ class _Gaps:
         for at in reversed(range(end)):
             self.change[at] = self.change[at + 1] if self.held[at] == self.held[at + 1] else at + 1
 
-    def last_like(self, since: int) -> int:
+    def last_with_same_value(self, since: int) -> int:
         """Return the last gap before the value at `since` changes; past the end if the next write needs that value."""
         gap = self.change[since] - 1
-        return gap if gap == self.end or found(self.operations, self.order[gap]) is None else self.end + 1
+        return gap if gap == self.end or observed_value(self.operations, self.order[gap]) is None else self.end + 1
 
     def first_without(self, value: int, since: int) -> int:
         """Return the first gap from `since` on in which the register does not hold `value`."""

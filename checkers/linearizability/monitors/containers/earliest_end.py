@@ -5,7 +5,7 @@ from __future__ import annotations
 from .contents import Contents
 
 
-class Soonest:
+class EarliestEnd:
     """A Fenwick tree that finds the earliest end among the windows that start after a given moment.
 
     It is indexed by window start, in reverse, and initially holds the operations that found the container empty.
@@ -13,10 +13,10 @@ class Soonest:
 
     def __init__(self, contents: Contents) -> None:
         self._ends = [contents.moments.never] * (contents.moments.never + 2)
-        for each in contents.vain:
-            self.note(*contents.moments.windows[each])
+        for each in contents.empty_takes:
+            self.add(*contents.moments.windows[each])
 
-    def note(self, first: int, last: int) -> None:
+    def add(self, first: int, last: int) -> None:
         at = len(self._ends) - 1 - first
         while at < len(self._ends):
             self._ends[at] = min(self._ends[at], last)
@@ -24,8 +24,8 @@ class Soonest:
 
     def after(self, moment: int) -> int:
         """Return the earliest end of a window that starts after `moment`, or `never` if there is none."""
-        at, soonest = len(self._ends) - 2 - moment, self._ends[0]
+        at, earliest_end = len(self._ends) - 2 - moment, self._ends[0]
         while at > 0:
-            soonest = min(soonest, self._ends[at])
+            earliest_end = min(earliest_end, self._ends[at])
             at &= at - 1
-        return soonest
+        return earliest_end

@@ -1,6 +1,6 @@
 //! Register operations: `READ` returns the value, `WRITE` sets it, `SWAP` does both, `CAS` is compare-and-set.
 
-use super::{Object, Operations, NULL, UNTOLD};
+use super::{Object, Operations, NULL, UNKNOWN};
 
 pub const READ: u8 = 0;
 pub const WRITE: u8 = 1;
@@ -9,11 +9,11 @@ pub const SWAP: u8 = 3;
 
 /// The sequential model: the register's current value.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
-pub struct Cell(u32);
+pub struct Register(u32);
 
-impl Object for Cell {
-    fn answer(&mut self, deed: u8, first: u32, second: u32) -> Option<u32> {
-        Some(match deed {
+impl Object for Register {
+    fn apply(&mut self, kind: u8, first: u32, second: u32) -> Option<u32> {
+        Some(match kind {
             WRITE => {
                 self.0 = first;
                 NULL
@@ -30,16 +30,16 @@ impl Object for Cell {
 }
 
 /// Returns whether an operation has a result that its kind can never return.
-pub fn is_absurd(operations: &Operations, each: usize) -> bool {
-    let most = [UNTOLD, NULL, 1, UNTOLD][operations.deed[each] as usize];
-    !operations.is_pending(each) && operations.answer[each] > most
+pub fn has_invalid_result(operations: &Operations, each: usize) -> bool {
+    let result_max = [UNKNOWN, NULL, 1, UNKNOWN][operations.kind[each] as usize];
+    !operations.is_pending(each) && operations.result[each] > result_max
 }
 
 /// Returns the value that an operation writes if it takes effect, or None if it leaves the register unchanged.
-pub fn left(operations: &Operations, each: usize) -> Option<u32> {
-    match operations.deed[each] {
+pub fn written_value(operations: &Operations, each: usize) -> Option<u32> {
+    match operations.kind[each] {
         WRITE | SWAP => Some(operations.first[each]),
-        CAS if operations.answer[each] != 0 && operations.first[each] != operations.second[each] => {
+        CAS if operations.result[each] != 0 && operations.first[each] != operations.second[each] => {
             Some(operations.second[each])
         }
         _ => None,
@@ -47,10 +47,10 @@ pub fn left(operations: &Operations, each: usize) -> Option<u32> {
 }
 
 /// Returns the value that an operation found in the register, or None if that is unknown.
-pub fn found(operations: &Operations, each: usize) -> Option<u32> {
-    match operations.deed[each] {
-        CAS => Some(operations.first[each]).filter(|_| operations.answer[each] != 0),
-        READ | SWAP if !operations.is_pending(each) => Some(operations.answer[each]),
+pub fn observed_value(operations: &Operations, each: usize) -> Option<u32> {
+    match operations.kind[each] {
+        CAS => Some(operations.first[each]).filter(|_| operations.result[each] != 0),
+        READ | SWAP if !operations.is_pending(each) => Some(operations.result[each]),
         _ => None,
     }
 }

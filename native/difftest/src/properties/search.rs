@@ -3,12 +3,12 @@
 use std::convert::Infallible;
 
 use super::Case;
-use crate::definition::{answered, has_order, is_explained};
-use crate::dice::Dice;
-use crate::histories::{drawn, shown, SMALL};
+use crate::definition::{has_order, is_linearization, successors};
+use crate::histories::{describe, generate, SMALL};
 use crate::linearizability::{search, Model, Shard, NEVER};
 use crate::monitors::{history::Verdict, Operations};
 use crate::object::{call, Object};
+use crate::rng::Rng;
 
 pub struct Search<O> {
     object: O,
@@ -17,27 +17,28 @@ pub struct Search<O> {
 }
 
 impl<O: Object<State = u32>> Search<O> {
-    pub fn drawn(object: O, states: u32, dice: &mut Dice) -> Self {
-        Self { operations: drawn(&object, dice, SMALL).0, object, states }
+    pub fn generate(object: O, states: u32, rng: &mut Rng) -> Self {
+        Self { operations: generate(&object, rng, SMALL).0, object, states }
     }
 
     /// Returns the index of the first operation with the same call and result.
-    fn form(&self, each: usize) -> u32 {
-        let told = |each| (call(&self.operations, each), self.operations.answer[each]);
-        (0..each).find(|&other| told(other) == told(each)).unwrap_or(each) as u32
+    fn signature_code(&self, each: usize) -> u32 {
+        let signature = |each| (call(&self.operations, each), self.operations.result[each]);
+        (0..each).find(|&other| signature(other) == signature(each)).unwrap_or(each) as u32
     }
 
     fn is_pure(&self, each: usize) -> bool {
-        (0..self.states).all(|state| answered(&self.object, &self.operations, &state, each).all(|after| after == state))
+        (0..self.states)
+            .all(|state| successors(&self.object, &self.operations, &state, each).all(|after| after == state))
     }
 }
 
 impl<O: Object<State = u32>> Model for &Search<O> {
-    type Fault = Infallible;
+    type Error = Infallible;
 
-    fn step(&mut self, state: u32, form: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
+    fn step(&mut self, state: u32, signature: u32, after: &mut Vec<u32>) -> Result<(), Infallible> {
         let states =
-            answered(&self.object, &self.operations, &state, form as usize).fold(0, |set, each| set | 1 << each);
+            successors(&self.object, &self.operations, &state, signature as usize).fold(0, |set, each| set | 1 << each);
         after.extend((0..self.states).filter(|each| states >> each & 1 == 1));
         Ok(())
     }
@@ -48,7 +49,7 @@ impl<O: Object<State = u32>> Case for Search<O> {
         let (operations, all) = (&self.operations, || 0..self.operations.len());
         let ended = |each| if operations.is_pending(each) { NEVER } else { operations.ended[each].into() };
         let shard = Shard {
-            form: all().map(|each| self.form(each)).collect(),
+            form: all().map(|each| self.signature_code(each)).collect(),
             began: all().map(|each| operations.began[each].into()).collect(),
             ended: all().map(ended).collect(),
             steps_max: u64::MAX,
@@ -58,20 +59,20 @@ impl<O: Object<State = u32>> Case for Search<O> {
         vec![match (found.order, found.stuck) {
             (Some(order), _) if found.decided => Verdict::Order(order),
             (None, Some(event)) if found.decided => Verdict::Refuted { event, core: vec![] },
-            _ => Verdict::Open,
+            _ => Verdict::Undecided,
         }]
     }
 
-    fn fault(&self, verdicts: &[Verdict]) -> Option<&'static str> {
+    fn find_error(&self, verdicts: &[Verdict]) -> Option<&'static str> {
         let Self { object, operations, .. } = self;
         match &verdicts[0] {
-            Verdict::Order(order) => (!is_explained(object, operations, order)).then_some("the order is invalid"),
+            Verdict::Order(order) => (!is_linearization(object, operations, order)).then_some("the order is invalid"),
             Verdict::Refuted { .. } => has_order(object, operations).then_some("the history is linearizable"),
             _ => Some("the search gave up"),
         }
     }
 
-    fn shown(&self) -> String {
-        shown(&self.operations)
+    fn describe(&self) -> String {
+        describe(&self.operations)
     }
 }

@@ -1,48 +1,54 @@
-//! The order of a cell's operations, where each value was written once.
+//! Linearizability of a register whose written values are unique.
 //!
-//! So everybody knows whom a read saw; and whoever replaced a value that it names came right behind whoever wrote that. So
-//! values stand in chains, and nothing comes between those of one chain.
+//! Each read then identifies the write that it observed, and a successful `cas` or `swap` directly follows the write of
+//! the value that it replaced. This links the values into chains that are contiguous in every linearization. The chains
+//! are ordered with the zone algorithm (`zones`).
+//!
+//! Precondition: no value is written twice, and the initial value is never written.
+//!
+//! Cost: O(operations).
 
 use std::ops::Range;
 
 use super::arrangement::Arrangement;
-use super::cell::{found, left, SWAP};
-use super::zones::{Clash, Timetable, Zone};
-use super::{refusals, Operations, NEVER, NULL};
+use super::register_ops::{observed_value, written_value, SWAP};
+use super::zones::{Timetable, Zone, ZoneConflict};
+use super::{failed_cas, Operations, NEVER, NULL};
 use crate::parted::parted;
 
 /// Operations that contradict each other.
 pub type Contradiction = Vec<u32>;
 
 /// The values that a register held, linked into chains.
-pub struct Values<'a> {
+pub struct UniqueWrites<'a> {
     operations: &'a Operations,
     /// The operation that wrote each value, or NEVER for the initial value and unwritten values.
     writer: Vec<u32>,
     /// For each value, a completed operation that proves that the register held it, or NEVER.
-    shown: Vec<u32>,
+    evidence: Vec<u32>,
     /// For each value, the value with which a `CAS` or `SWAP` replaced it.
     next: Vec<u32>,
 }
 
-impl<'a> Values<'a> {
+impl<'a> UniqueWrites<'a> {
     /// Returns None if a value is written twice or the initial value is written.
     pub fn of(operations: &'a Operations) -> Option<Self> {
-        let named = (0..operations.len()).flat_map(|each| [left(operations, each), found(operations, each)]);
-        let count = named.flatten().max().unwrap_or(NULL) as usize + 1;
+        let values_of =
+            (0..operations.len()).flat_map(|each| [written_value(operations, each), observed_value(operations, each)]);
+        let count = values_of.flatten().max().unwrap_or(NULL) as usize + 1;
         let mut writer = vec![NEVER; count];
         for each in 0..operations.len() {
-            let Some(value) = left(operations, each) else { continue };
+            let Some(value) = written_value(operations, each) else { continue };
             if value == NULL || std::mem::replace(&mut writer[value as usize], each as u32) != NEVER {
                 return None;
             }
         }
-        Some(Self { operations, writer, shown: vec![NEVER; count], next: vec![NEVER; count] })
+        Some(Self { operations, writer, evidence: vec![NEVER; count], next: vec![NEVER; count] })
     }
 
     /// Orders the operations that took effect, except for failed `CAS` operations.
     pub fn order(&mut self) -> Result<Arrangement, Contradiction> {
-        self.show()?;
+        self.find_evidence()?;
         self.link()?;
         let (rank, starts) = self.chains()?;
         let place = |each: u32| self.place(each, &rank).map(|place| (place, each));
@@ -57,27 +63,27 @@ impl<'a> Values<'a> {
         }
         match Timetable::of(zones, self.operations.latest()) {
             Ok(timetable) => Ok(Arrangement { members, chains, timetable }),
-            Err(Clash(one, other)) => {
-                Err([one, other].into_iter().flat_map(|at| self.ends(members_of(&chains[at]))).collect())
+            Err(ZoneConflict(one, other)) => {
+                Err([one, other].into_iter().flat_map(|at| self.zone_evidence(members_of(&chains[at]))).collect())
             }
         }
     }
 
     /// Finds the values that the register held: those that completed operations used, and their predecessors.
-    fn show(&mut self) -> Result<(), Contradiction> {
+    fn find_evidence(&mut self) -> Result<(), Contradiction> {
         let completed = || (0..self.operations.len()).filter(|&each| !self.operations.is_pending(each));
-        for (value, each) in completed().filter_map(|each| Some((left(self.operations, each)?, each))) {
-            self.shown[value as usize] = each as u32;
+        for (value, each) in completed().filter_map(|each| Some((written_value(self.operations, each)?, each))) {
+            self.evidence[value as usize] = each as u32;
         }
         for each in completed() {
-            let mut value = found(self.operations, each);
-            while let Some(seen) = value.filter(|&seen| seen != NULL && self.shown[seen as usize] == NEVER) {
+            let mut value = observed_value(self.operations, each);
+            while let Some(seen) = value.filter(|&seen| seen != NULL && self.evidence[seen as usize] == NEVER) {
                 let writer = self.writer[seen as usize];
                 if writer == NEVER {
                     return Err(vec![each as u32]);
                 }
-                self.shown[seen as usize] = each as u32;
-                value = found(self.operations, writer as usize);
+                self.evidence[seen as usize] = each as u32;
+                value = observed_value(self.operations, writer as usize);
             }
         }
         Ok(())
@@ -86,15 +92,17 @@ impl<'a> Values<'a> {
     /// Links each value to the one that replaced it by `CAS` or `SWAP`. There can be only one.
     fn link(&mut self) -> Result<(), Contradiction> {
         for each in 0..self.operations.len() {
-            let (Some(value), Some(before)) = (left(self.operations, each), found(self.operations, each)) else {
+            let (Some(value), Some(before)) =
+                (written_value(self.operations, each), observed_value(self.operations, each))
+            else {
                 continue;
             };
-            if self.shown[value as usize] == NEVER {
+            if self.evidence[value as usize] == NEVER {
                 continue;
             }
             let other = std::mem::replace(&mut self.next[before as usize], value);
             if other != NEVER {
-                return Err(vec![self.shown[other as usize], self.shown[value as usize]]);
+                return Err(vec![self.evidence[other as usize], self.evidence[value as usize]]);
             }
         }
         Ok(())
@@ -105,7 +113,8 @@ impl<'a> Values<'a> {
         let (mut rank, mut starts, mut count) = (vec![NEVER; self.writer.len()], vec![], 0);
         let is_head = |&value: &usize| {
             value == NULL as usize
-                || (self.shown[value] != NEVER && found(self.operations, self.writer[value] as usize).is_none())
+                || (self.evidence[value] != NEVER
+                    && observed_value(self.operations, self.writer[value] as usize).is_none())
         };
         for head in (0..self.writer.len()).filter(is_head) {
             starts.push(count);
@@ -116,25 +125,26 @@ impl<'a> Values<'a> {
             }
         }
         starts.push(count);
-        match (0..rank.len()).find(|&value| self.shown[value] != NEVER && rank[value] == NEVER) {
+        match (0..rank.len()).find(|&value| self.evidence[value] != NEVER && rank[value] == NEVER) {
             None => Ok((rank, starts)),
-            Some(value) => Err(self.circle(value as u32)),
+            Some(value) => Err(self.cycle_evidence(value as u32)),
         }
     }
 
     /// Returns the evidence for a cycle of values that each replaced the previous one.
-    fn circle(&self, value: u32) -> Contradiction {
+    fn cycle_evidence(&self, value: u32) -> Contradiction {
         let next = |&each: &u32| Some(self.next[each as usize]).filter(|&next| next != value);
         let around = std::iter::successors(Some(value), next);
-        around.map(|value| self.shown[value as usize]).collect()
+        around.map(|value| self.evidence[value as usize]).collect()
     }
 
     /// Returns an operation's level: a value's writer comes before its readers. None if it took no effect.
     fn place(&self, each: u32, rank: &[u32]) -> Option<usize> {
-        if let Some(value) = left(self.operations, each as usize) {
-            return Some(2 * rank[value as usize] as usize).filter(|_| self.shown[value as usize] != NEVER);
+        if let Some(value) = written_value(self.operations, each as usize) {
+            return Some(2 * rank[value as usize] as usize).filter(|_| self.evidence[value as usize] != NEVER);
         }
-        let seen = found(self.operations, each as usize).filter(|_| !self.operations.is_pending(each as usize));
+        let seen =
+            observed_value(self.operations, each as usize).filter(|_| !self.operations.is_pending(each as usize));
         seen.map(|value| 2 * rank[value as usize] as usize + 1)
     }
 
@@ -157,36 +167,39 @@ impl<'a> Values<'a> {
     }
 
     /// Returns the core plus each failed `CAS` that would have written a value of the core's chains.
-    pub fn with_refused(&self, mut core: Contradiction) -> Contradiction {
-        let refused = refusals::refused(self.operations);
-        if refused.is_empty() {
+    pub fn with_failed_cas(&self, mut core: Contradiction) -> Contradiction {
+        let failed = failed_cas::find_failed_cas(self.operations);
+        if failed.is_empty() {
             return core;
         }
-        let named = |each: usize| [left(self.operations, each), found(self.operations, each)].into_iter().flatten();
-        let mut waiting: Vec<u32> = core.iter().flat_map(|&each| named(each as usize)).collect();
+        let values_of = |each: usize| {
+            [written_value(self.operations, each), observed_value(self.operations, each)].into_iter().flatten()
+        };
+        let mut waiting: Vec<u32> = core.iter().flat_map(|&each| values_of(each as usize)).collect();
         let mut belongs = vec![false; self.writer.len()];
         while let Some(value) = waiting.pop() {
             if !std::mem::replace(&mut belongs[value as usize], true) {
                 waiting.extend(Some(self.next[value as usize]).filter(|&next| next != NEVER));
                 let writer = Some(self.writer[value as usize]).filter(|&writer| writer != NEVER);
-                waiting.extend(writer.into_iter().flat_map(|writer| named(writer as usize)));
+                waiting.extend(writer.into_iter().flat_map(|writer| values_of(writer as usize)));
             }
         }
         let would = |&each: &u32| belongs.get(self.operations.second[each as usize] as usize) == Some(&true);
-        core.extend(refused.into_iter().filter(would));
+        core.extend(failed.into_iter().filter(would));
         core
     }
 
     /// Returns the operations that prove the extent of a chain's zone.
-    fn ends(&self, chain: &[u32]) -> Contradiction {
+    fn zone_evidence(&self, chain: &[u32]) -> Contradiction {
         let first_end = chain.iter().min_by_key(|&&each| self.operations.ended[each as usize]);
         self.proof(&[*first_end.expect("not empty"), *chain.iter().max().expect("not empty")], chain)
     }
 
     /// Returns `some`, the evidence that the pending ones among them took effect, and the swaps that link the chain.
     fn proof(&self, some: &[u32], chain: &[u32]) -> Contradiction {
-        let shown = |&each: &u32| left(self.operations, each as usize).map(|value| self.shown[value as usize]);
-        let swaps = chain.iter().filter(|&&each| self.operations.deed[each as usize] == SWAP);
-        some.iter().copied().chain(some.iter().filter_map(shown)).chain(swaps.copied()).collect()
+        let evidence =
+            |&each: &u32| written_value(self.operations, each as usize).map(|value| self.evidence[value as usize]);
+        let swaps = chain.iter().filter(|&&each| self.operations.kind[each as usize] == SWAP);
+        some.iter().copied().chain(some.iter().filter_map(evidence)).chain(swaps.copied()).collect()
     }
 }

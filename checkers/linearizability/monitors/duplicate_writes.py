@@ -18,38 +18,38 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from .cell import CAS, SWAP, found, left
+from .failed_cas import insert_failed_cas
 from .operations import NULL, Core, Linearization, Operations
-from .refusals import placed
-from .written_once import Impossible, UniqueWrites
+from .register_ops import CAS, SWAP, observed_value, written_value
+from .unique_writes import UniqueWrites, WriteConflict
 
-WAYS: Final = 64
+MATCHINGS_MAX: Final = 64
 """The maximum number of matchings to try."""
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
     writers = _Writers(operations)
     seen = {
-        each: list(islice(writers.seen_by(each, value), WAYS + 1))
-        for each, value in enumerate(writers.found)
+        each: list(islice(writers.seen_by(each, value), MATCHINGS_MAX + 1))
+        for each, value in enumerate(writers.observed)
         if value is not None
     }
-    all_tried = prod(len(values) or 1 for values in seen.values()) <= WAYS
+    all_tried = prod(len(values) or 1 for values in seen.values()) <= MATCHINGS_MAX
     core = set[int]()
-    for way in islice(_ways(seen, len(operations) + 1), WAYS if all_tried else 1):
+    for matching in islice(_matchings(seen, len(operations) + 1), MATCHINGS_MAX if all_tried else 1):
         try:
-            order = placed(operations, UniqueWrites(writers.apart(way)).order())
-        except Impossible as problem:
+            order = insert_failed_cas(operations, UniqueWrites(writers.relabel(matching)).order())
+        except WriteConflict as problem:
             core.update(problem.operations)
         else:
             return None if order is None else Linearization(order)
     return Core(sorted(writers.proof(core))) if all_tried else None
 
 
-def _ways(seen: Mapping[int, Sequence[int]], nobody: int) -> Iterator[dict[int, int]]:
+def _matchings(seen: Mapping[int, Sequence[int]], unwritten: int) -> Iterator[dict[int, int]]:
     """Yield every assignment of an observed value to each operation. The first operation varies fastest."""
     numbers = list(seen)[::-1]
-    for values in product(*(seen[each] or [nobody] for each in numbers)):
+    for values in product(*(seen[each] or [unwritten] for each in numbers)):
         yield dict(zip(numbers, values, strict=True))
 
 
@@ -59,20 +59,18 @@ class _Writers:
     def __init__(self, operations: Operations) -> None:
         self.operations = operations
         numbers = range(len(operations))
-        self.left = [left(operations, each) for each in numbers]
-        self.found = [found(operations, each) for each in numbers]
+        self.written = [written_value(operations, each) for each in numbers]
+        self.observed = [observed_value(operations, each) for each in numbers]
         self.completed = self._by_value(each for each in numbers if not operations.is_pending(each))
-        self.unheard = self._by_value(each for each in numbers if operations.is_pending(each))
-        completed = sorted(
-            (operations.ended[each], each) for writers in self.completed.values() for each in writers
-        )  # by completion
+        self.pending = self._by_value(each for each in numbers if operations.is_pending(each))
+        completed = sorted((operations.ended[each], each) for writers in self.completed.values() for each in writers)
         self.ends = [ended for ended, _ in completed]
         self.latest = list(accumulate((each for _, each in completed), max))
 
     def _by_value(self, operations: Iterable[int]) -> dict[int, list[int]]:
         writers: dict[int, list[int]] = {}
         for each in operations:
-            value = self.left[each]
+            value = self.written[each]
             if value is not None:
                 writers.setdefault(value, []).append(each)
         return writers
@@ -91,30 +89,30 @@ class _Writers:
                 yield writer + 1
         if value == NULL and last is None:
             yield NULL
-        for writer in self.unheard.get(value, ()):
+        for writer in self.pending.get(value, ()):
             if writer != each and began[writer] < ended[each]:
                 yield writer + 1
 
-    def apart(self, way: Mapping[int, int]) -> Operations:
+    def relabel(self, matching: Mapping[int, int]) -> Operations:
         """Return the operations with unique written values, and with observed values taken from `matching`."""
-        told = self.operations
-        first, second, answer = list(told.first), list(told.second), list(told.answer)
-        for each, deed in enumerate(told.deed):
-            if deed == CAS:
-                first[each] = way.get(each, NULL)
-                second[each] = first[each] if self.left[each] is None else each + 1
+        original = self.operations
+        first, second, result = list(original.first), list(original.second), list(original.result)
+        for each, kind in enumerate(original.kind):
+            if kind == CAS:
+                first[each] = matching.get(each, NULL)
+                second[each] = first[each] if self.written[each] is None else each + 1
             else:
-                answer[each] = way.get(each, answer[each])
+                result[each] = matching.get(each, result[each])
                 first[each] = each + 1
-        return replace(told, first=first, second=second, answer=answer)
+        return replace(original, first=first, second=second, result=result)
 
     def proof(self, core: Iterable[int]) -> set[int]:
         """Return the core plus the writes that rule out other matchings; everything if there is a `cas` or `swap`."""
-        if {CAS, SWAP} & set(self.operations.deed):
+        if {CAS, SWAP} & set(self.operations.kind):
             return set(range(len(self.operations)))
         proof = set(core)
         for each in core:
-            value, last = self.found[each], self.last(each)
+            value, last = self.observed[each], self.last(each)
             if value is not None:
                 has_begun = (
                     writer

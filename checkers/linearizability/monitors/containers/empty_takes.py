@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import accumulate
 
-from .clash import Clash
+from .conflict import Conflict
 from .contents import Contents
-from .free import Free
+from .free import FreeMoments
 
 
-def vain_moments(contents: Contents, free: Free) -> list[tuple[int, int]]:
+def empty_moments(contents: Contents, free: FreeMoments) -> list[tuple[int, int]]:
     """Return the earliest possible (moment, operation) for each operation that found the container empty.
 
     Raises:
@@ -22,20 +22,20 @@ def vain_moments(contents: Contents, free: Free) -> list[tuple[int, int]]:
     for element in contents.elements:
         free.close(element.added.last, element.taken.first)
     found = []
-    for each in contents.vain:
+    for each in contents.empty_takes:
         window = contents.moments.windows[each]
         moment = free.next(window.first)
         if moment > window.last:
-            raise Clash.covered(contents.elements, each, window)
+            raise Conflict.covered(contents.elements, each, window)
         found.append((moment, each))
     return found
 
 
-class Vain:
+class EmptyTakes:
     """Splits a history into parts at its empty moments, and numbers steps so that no two parts share one."""
 
     def __init__(self, contents: Contents) -> None:
-        chosen = vain_moments(contents, Free(contents.moments.never))
+        chosen = empty_moments(contents, FreeMoments(contents.moments.never))
         self._moments = sorted({moment for moment, _ in chosen})
         marked = [0] * (contents.moments.never + 1)
         for moment in self._moments:
@@ -52,6 +52,6 @@ class Vain:
         began = self._moments[part - 1] if part else 0
         return max(moment, began) + part
 
-    def row(self, adds: Iterable[tuple[int, int]], shows: Iterable[tuple[int, int]]) -> list[int]:
+    def order(self, adds: Iterable[tuple[int, int]], observations: Iterable[tuple[int, int]]) -> list[int]:
         """Return all operations ordered by step. Within a step, adds come first and empty results last."""
-        return [each for _, each in sorted([*adds, *shows, *self._steps], key=lambda stepped: stepped[0])]
+        return [each for _, each in sorted([*adds, *observations, *self._steps], key=lambda stepped: stepped[0])]

@@ -1,9 +1,9 @@
 //! A portable random number generator (SplitMix64).
 
-pub struct Dice(pub u64);
+pub struct Rng(pub u64);
 
-impl Dice {
-    pub fn roll(&mut self) -> u64 {
+impl Rng {
+    pub fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut mixed = self.0;
         mixed = (mixed ^ mixed >> 30).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -12,11 +12,11 @@ impl Dice {
     }
 
     pub fn below(&mut self, count: u32) -> u32 {
-        ((self.roll() >> 32) * u64::from(count) >> 32) as u32
+        ((self.next_u64() >> 32) * u64::from(count) >> 32) as u32
     }
 
-    pub fn pick<Thing: Copy>(&mut self, things: &[Thing]) -> Thing {
-        things[self.below(things.len() as u32) as usize]
+    pub fn pick<Item: Copy>(&mut self, items: &[Item]) -> Item {
+        items[self.below(items.len() as u32) as usize]
     }
 
     /// Returns true with this probability in percent.

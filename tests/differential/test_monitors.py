@@ -138,7 +138,7 @@ def histories(of: Object) -> Iterator[History]:
             yield execution.history()
 
 
-def test_every_algorithm_is_held_to_this() -> None:
+def test_every_monitor_is_covered() -> None:
     assert {kind for each in OBJECTS.values() for kind in kinds(acts_as(each.model))} == set(ALGORITHMS)
 
 
@@ -149,19 +149,19 @@ def kinds(acts: ActsAs | None) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("name", OBJECTS)
-def test_what_is_decided_without_a_search_is_what_brute_force_says(name: str) -> None:
+def test_monitor_agrees_with_brute_force(name: str) -> None:
     model, seen = OBJECTS[name].model, Counter[tuple[type, bool]]()
     for history in histories(OBJECTS[name]):
-        verdict, told = Linearizable(model).check(history), render(history)
-        assert isinstance(verdict, Refuted) is not is_linearizable(history, model), told
+        verdict, rendered = Linearizable(model).check(history), render(history)
+        assert isinstance(verdict, Refuted) is not is_linearizable(history, model), rendered
         if isinstance(verdict, Upheld):
-            assert fault_in(verdict.witness, history, model) is None, told
+            assert fault_in(verdict.witness, history, model) is None, rendered
         seen[type(verdict), verdict.method == "search"] += 1
     assert min(seen[kind, False] for kind in (Upheld, Refuted)) > HISTORIES / 20, seen
 
 
 @pytest.mark.parametrize("name", OBJECTS)
-def test_what_proves_a_refutation_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(import_module("upheld.checkers.linearizability.monitors.settled"), "FEW", 0)
     model = OBJECTS[name].model
     for history in histories(OBJECTS[name]):
@@ -175,11 +175,11 @@ def test_what_proves_a_refutation_is_refuted_by_itself(name: str, monkeypatch: p
 def test_both_engines_find_the_same_orders_and_cores(name: str) -> None:
     model = OBJECTS[name].model
     for history in histories(OBJECTS[name]):
-        first, second = (found(history, model, engine) for engine in ("native", "pure"))
+        first, second = (run_backend(history, model, engine) for engine in ("native", "pure"))
         assert first == second, render(history)
 
 
-def found(history: History, model: Any, engine: str) -> Any:
+def run_backend(history: History, model: Any, engine: str) -> Any:
     known = settled(history, model, engine)
     if known is None:
         return None
@@ -194,4 +194,4 @@ def test_both_engines_find_the_same_in_long_histories_of_containers(name: str, a
     path = tmp_path / "long.jsonl"
     path.write_bytes(b"".join(generate(Order(model=name, operations=5000, pending=0.002, anomaly=anomaly))))
     history, model = read_history(path), objects.MODELS[name]()
-    assert found(history, model, "native") == found(history, model, "pure")
+    assert run_backend(history, model, "native") == run_backend(history, model, "pure")

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicI32, AtomicU64, Ordering::Relaxed};
 use std::sync::OnceLock;
 
 use crate::libc::Pointer;
-use crate::scheduler::aside;
+use crate::scheduler::uninterposed;
 
 type Main = unsafe extern "C-unwind" fn(i32, Pointer, Pointer) -> i32;
 
@@ -55,7 +55,7 @@ replace! {
     fn arc4random_buf(into: *mut u8, size: usize) -> () { fill(into, size); }
     fn getpid() -> i32 { PID.load(Relaxed) }
     fn kill(process: i32, signal: i32) -> i32 {
-        kill(if process == getpid() { aside(|| getpid()) } else { process }, signal)
+        kill(if process == getpid() { uninterposed(|| getpid()) } else { process }, signal)
     }
     fn __libc_start_main(main: Main, count: i32, a: Pointer, b: Pointer, c: Pointer, d: Pointer, e: Pointer) -> i32 {
         MAIN.get_or_init(|| main);

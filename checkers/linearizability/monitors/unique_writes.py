@@ -16,13 +16,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 
 from .arrangement import Arrangement
-from .cell import SWAP, found, left
+from .failed_cas import find_failed_cas
 from .operations import NEVER, NULL, Operations
-from .refusals import refused
+from .register_ops import SWAP, observed_value, written_value
 from .zones import Timetable, Zone
 
 
-class Impossible(Exception):  # a result, not an error
+class WriteConflict(Exception):  # a result, not an error
     """Raised with operations whose results contradict each other."""
 
     def __init__(self, operations: Iterable[int]) -> None:
@@ -42,15 +42,15 @@ class UniqueWrites:
 
     def __init__(self, operations: Operations) -> None:
         self.operations = operations
-        self.left = [left(operations, each) for each in range(len(operations))]
-        self.found = [found(operations, each) for each in range(len(operations))]
+        self.written = [written_value(operations, each) for each in range(len(operations))]
+        self.observed = [observed_value(operations, each) for each in range(len(operations))]
         self.completed = [each for each in range(len(operations)) if not operations.is_pending(each)]
-        self.writer = {value: each for each, value in enumerate(self.left) if value is not None}
-        self.shown, self.next, self.rank = (dict[int, int]() for _ in range(3))
+        self.writer = {value: each for each, value in enumerate(self.written) if value is not None}
+        self.evidence, self.next, self.rank = (dict[int, int]() for _ in range(3))
 
     def are_unique(self) -> bool:
         """Return whether the written values differ from each other and from the initial value, as `order` requires."""
-        return len(self.writer) == len(self.left) - self.left.count(None) and NULL not in self.writer
+        return len(self.writer) == len(self.written) - self.written.count(None) and NULL not in self.writer
 
     def order(self) -> Arrangement:
         """Order the operations that took effect, except for failed `cas` operations.
@@ -58,68 +58,68 @@ class UniqueWrites:
         Raises:
             WriteConflict: There is no valid order.
         """
-        self.show()
+        self.find_evidence()
         self.link()
         starts = self.rank_chains()
-        places = {each: place for each in range(len(self.left)) if (place := self.place(each)) is not None}
+        places = {each: place for each in range(len(self.written)) if (place := self.place(each)) is not None}
         in_order = sorted(places, key=lambda each: (places[each], each))
         chains = [list(chain) for _, chain in groupby(in_order, lambda each: bisect(starts, places[each] // 2))]
         was_there = [places[chain[0]] < 2 * starts[1] for chain in chains]
         zones = [self.zone(chain, 0 if since else NEVER) for chain, since in zip(chains, was_there, strict=True)]
         timetable = Timetable(zones)
-        if timetable.clash is not None:
-            raise Impossible(each for number in timetable.clash for each in self.ends(chains[number]))
+        if timetable.conflict is not None:
+            raise WriteConflict(each for number in timetable.conflict for each in self.zone_evidence(chains[number]))
         return Arrangement(chains, timetable)
 
-    def show(self) -> None:
+    def find_evidence(self) -> None:
         """Find the values that the register held: those that completed operations used, and their predecessors."""
-        self.shown = {value: each for each in self.completed if (value := self.left[each]) is not None}
+        self.evidence = {value: each for each in self.completed if (value := self.written[each]) is not None}
         for each in self.completed:
-            value = self.found[each]
-            while value is not None and value != NULL and value not in self.shown:
+            value = self.observed[each]
+            while value is not None and value != NULL and value not in self.evidence:
                 if value not in self.writer:
-                    raise Impossible([each])
-                self.shown[value] = each
-                value = self.found[self.writer[value]]
+                    raise WriteConflict([each])
+                self.evidence[value] = each
+                value = self.observed[self.writer[value]]
 
     def link(self) -> None:
         """Link each value to the one that replaced it by `cas` or `swap`. There can be only one."""
-        for value, before in zip(self.left, self.found, strict=True):
-            if value not in self.shown or before is None:
+        for value, before in zip(self.written, self.observed, strict=True):
+            if value not in self.evidence or before is None:
                 continue
             if before in self.next:
-                raise Impossible([self.shown[self.next[before]], self.shown[value]])
+                raise WriteConflict([self.evidence[self.next[before]], self.evidence[value]])
             self.next[before] = value
 
     def rank_chains(self) -> list[int]:
         """Rank the values chain by chain. Return the first rank of each chain, followed by the number of ranks."""
         starts = []
-        for head in [NULL, *sorted(value for value in self.shown if self.found[self.writer[value]] is None)]:
+        for head in [NULL, *sorted(value for value in self.evidence if self.observed[self.writer[value]] is None)]:
             starts.append(len(self.rank))
             value: int | None = head
             while value is not None:
                 self.rank[value] = len(self.rank)
                 value = self.next.get(value)
-        around = sorted(self.shown.keys() - self.rank)
+        around = sorted(self.evidence.keys() - self.rank)
         if around:
-            raise Impossible(self.circle(around[0]))
+            raise WriteConflict(self.cycle_evidence(around[0]))
         return [*starts, len(self.rank)]
 
-    def circle(self, value: int) -> Iterator[int]:
+    def cycle_evidence(self, value: int) -> Iterator[int]:
         """Yield the evidence for a cycle of values that each replaced the previous one."""
         first = value
         while True:
-            yield self.shown[value]
+            yield self.evidence[value]
             value = self.next[value]
             if value == first:
                 return
 
     def place(self, each: int) -> int | None:
         """Return an operation's level: a value's writer comes before its readers. None if it took no effect."""
-        left, found = self.left[each], self.found[each]
-        if left is not None:
-            return 2 * self.rank[left] if left in self.shown else None
-        return None if found is None or self.operations.is_pending(each) else 2 * self.rank[found] + 1
+        written, observed = self.written[each], self.observed[each]
+        if written is not None:
+            return 2 * self.rank[written] if written in self.evidence else None
+        return None if observed is None or self.operations.is_pending(each) else 2 * self.rank[observed] + 1
 
     def zone(self, chain: Sequence[int], since: int) -> Zone:
         """Check a chain against real-time order and return its zone. `since` is 0 for the initial chain, else NEVER."""
@@ -129,31 +129,31 @@ class UniqueWrites:
             here = list(level)
             for each in here:
                 if latest >= 0 and ended[each] < began[latest]:
-                    raise Impossible(self.proof([each, latest], chain))
+                    raise WriteConflict(self.proof([each, latest], chain))
             latest = max(latest, *here)
         return Zone(min(since, *map(ended.__getitem__, chain)), began[latest])
 
-    def ends(self, chain: Sequence[int]) -> Iterator[int]:
+    def zone_evidence(self, chain: Sequence[int]) -> Iterator[int]:
         """Return the operations that prove the extent of a chain's zone."""
         return self.proof([min(chain, key=self.operations.ended.__getitem__), max(chain)], chain)
 
     def proof(self, some: Sequence[int], chain: Sequence[int]) -> Iterator[int]:
         """Yield `some`, the evidence that the pending ones among them took effect, and the swaps that link the chain."""
         yield from some
-        yield from (self.shown[value] for each in some if (value := self.left[each]) is not None)
-        yield from (each for each in chain if self.operations.deed[each] == SWAP)
+        yield from (self.evidence[value] for each in some if (value := self.written[each]) is not None)
+        yield from (each for each in chain if self.operations.kind[each] == SWAP)
 
-    def with_refused(self, core: set[int]) -> set[int]:
+    def with_failed_cas(self, core: set[int]) -> set[int]:
         """Return the core plus each failed `cas` that would have written a value of the core's chains."""
-        waiting, belongs = [value for each in core for value in self.named(each)], set[int]()
+        waiting, belongs = [value for each in core for value in self.values_of(each)], set[int]()
         while waiting:
             value = waiting.pop()
             if value not in belongs:
                 belongs.add(value)
                 waiting += [self.next[value]] if value in self.next else []
-                waiting += self.named(self.writer[value]) if value in self.writer else []
-        return core | {each for each in refused(self.operations) if self.operations.second[each] in belongs}
+                waiting += self.values_of(self.writer[value]) if value in self.writer else []
+        return core | {each for each in find_failed_cas(self.operations) if self.operations.second[each] in belongs}
 
-    def named(self, each: int) -> list[int]:
+    def values_of(self, each: int) -> list[int]:
         """Return the values that an operation wrote and observed."""
-        return [value for value in (self.left[each], self.found[each]) if value is not None]
+        return [value for value in (self.written[each], self.observed[each]) if value is not None]
