@@ -1,18 +1,22 @@
-"""How fast the checkers of consistency are, how they grow, and what memory they take: 20 sessions, 1,000 keys.
+"""Benchmark the time, scaling and memory of the consistency checkers, with 20 sessions and 1,000 keys.
 
     python benchmarks/checkers.py [--operations 100000 1000000] [--checker causality.weak ...]
 
-The history is upheld by all of them, so that none stops early: in each round every session does one operation, all at once,
-and reads see the end of the round before; sets are read at every node in the end; transactions follow one another, and have
-eight operations each. It is read from a file, in a process of its own, and judged by one checker, which decides all its models.
+Every checker upholds the history, so none stops early. In each round all sessions run one operation concurrently, and
+reads see the state after the previous round. Sets are read at every node at the end. Transactions are serial and have
+eight operations. Each measurement reads the history from a file in a fresh process and runs one checker on all of its
+models.
 
-Figures are processor seconds: `read` the file; `first`, from asking for the checker, whose modules are loaded then, to its
-verdicts, as in `upheld check`; `again`, the same once more, the least of five means over a million operations: a short time
-would find the machine at rest more often than a long one. Each has its growth in relation to the row above: for ten times as
-many operations 10 is linear. A million do not fit into the processor's caches, which costs whatever goes through all of them:
-the yardstick, a random gather of the columns of the same history in the same process, grows more than any checker. `x` is how
-many such gathers the checker costs. `MB` is the most memory that the process had; reading alone is the row `-`. Each figure is the
-least of three processes, since whoever else uses the machine only adds to it.
+Times are CPU seconds, and each figure is the minimum of three processes, because other load only adds time:
+
+- `read`: reading the file.
+- `first`: importing the checker and computing the verdicts, as in `upheld check`.
+- `again`: repeating the check. This is the minimum of five means over a million operations each, so that short runs do
+  not benefit more often from an idle machine.
+- `growth`: the ratio to the previous row. 10 is linear for ten times as many operations.
+- `x`: `again` divided by a baseline, a random gather of the same history's columns. A million operations exceed the CPU
+  caches, and the baseline grows faster than any checker.
+- `MB`: peak memory. The row `-` only reads the file.
 """
 
 from __future__ import annotations
@@ -45,11 +49,11 @@ from upheld.specs.consistency.models import MODELS
 SESSIONS, KEYS, NODES, ELEMENTS, TRANSACTION = 20, 1_000, 5, 20, 8
 AGAIN, MEAN = 5, 1_000_000
 NOTHING = "-"
-"""In place of a checker: the history is read, and nothing is decided."""
+"""The checker name for the row that only reads the history."""
 
 
 def rounds_of_sessions(operations: int, *, seed: int) -> History:
-    """Half reads, half writes of values that are never written twice; atomic, and so all that is weaker."""
+    """Generate a linearizable history of half reads and half writes with unique values."""
     rng = np.random.default_rng(seed)
     rounds = operations // SESSIONS
     shape = rounds, SESSIONS
@@ -63,8 +67,8 @@ def rounds_of_sessions(operations: int, *, seed: int) -> History:
         values[reads] = held[keys[reads]]
         held[keys[~reads]] = values[~reads]
 
-    def column(asked: object, told: object) -> npt.NDArray[np.int32]:
-        both = [np.broadcast_to(np.asarray(part), shape) for part in (asked, told)]
+    def column(invoked: object, completed: object) -> npt.NDArray[np.int32]:
+        both = [np.broadcast_to(np.asarray(part), shape) for part in (invoked, completed)]
         return np.stack(both, axis=1).reshape(-1).astype(np.int32)
 
     events = 2 * rounds * SESSIONS
@@ -92,34 +96,34 @@ def rounds_of_sessions(operations: int, *, seed: int) -> History:
 
 
 def collections_of_sessions(operations: int, *, seed: int) -> History:
-    """Half adds, half reads of collections that get about 20 elements each; then quiet, and all five nodes are read."""
+    """Generate adds and reads of collections of about 20 elements, then quiescence and final reads at five nodes."""
     rng, builder = random.Random(seed), HistoryBuilder()
     collections = operations // (2 * ELEMENTS)
     elements: list[list[int]] = [[] for _ in range(collections)]
 
-    def ask(session: int, action: str, key: int, argument: int | Missing = MISSING) -> None:
+    def record(session: int, action: str, key: int, argument: int | Missing = MISSING) -> None:
         node = f"n{session % NODES + 1}"
         builder.add(session, Kind.INVOKE, action, key=key, value=argument, node=node)
-        answer = tuple(elements[key]) if action == "read" else MISSING
-        builder.add(session, Kind.OK, action, key=key, value=answer, node=node)
+        result = tuple(elements[key]) if action == "read" else MISSING
+        builder.add(session, Kind.OK, action, key=key, value=result, node=node)
 
     for number in range(operations - collections * NODES):
         session, key = number % SESSIONS, rng.randrange(collections)
         if rng.random() < 0.5:
             elements[key].append(number)
-            ask(session, "add", key, number)
+            record(session, "add", key, number)
         else:
-            ask(session, "read", key)
+            record(session, "read", key)
     for phase in ("heal", "quiet", "final"):
         builder.add("phases", Kind.INFO, phase)
     for key in range(collections):
         for session in range(NODES):
-            ask(session, "read", key)
+            record(session, "read", key)
     return builder.build()
 
 
 def transactions_of_sessions(operations: int, *, seed: int) -> History:
-    """Transactions of 8 reads and writes each, one after the other: serializable, and so all that is weaker."""
+    """Generate serial transactions of 8 reads and writes each."""
     rng, builder = random.Random(seed), HistoryBuilder()
     held: dict[int, int] = {}
     for number in range(0, operations, TRANSACTION):
@@ -138,7 +142,7 @@ def transactions_of_sessions(operations: int, *, seed: int) -> History:
 
 
 class Figure(msgspec.Struct, frozen=True):
-    """What one checker costs: processor seconds, the most memory in MB, and its verdicts."""
+    """The CPU seconds, peak memory in MB and verdicts of one checker."""
 
     read: float
     first: float
@@ -149,7 +153,7 @@ class Figure(msgspec.Struct, frozen=True):
 
 
 def measure(checker: str, path: Path, rounds: int) -> Figure:
-    """Let it decide all its models; `again` as the mean of so many rounds."""
+    """Run a checker on all of its models; `again` is the mean of `rounds` repetitions."""
     ids = [name for name, model in MODELS.items() if model.checker == checker]
     times = [process_time()]
     history = read_history(path)
@@ -167,7 +171,7 @@ def measure(checker: str, path: Path, rounds: int) -> Figure:
 
 
 def yardstick(history: History) -> float:
-    """Seconds for one random gather of its columns, the best of three."""
+    """Return the seconds for one random gather of the history's columns, best of three."""
     columns = history.columns
     order = np.random.default_rng(0).permutation(len(history))
     times = []
@@ -184,17 +188,17 @@ HISTORIES = {SINGLE: rounds_of_sessions, SETS: collections_of_sessions, TRANSACT
 
 
 def given(checker: str) -> tuple[str, ...]:
-    """Which histories a checker is given."""
+    """Return the kinds of history to run a checker on."""
     return {"convergence.decision": (SETS,), "causality.decision": (SINGLE, TRANSACTIONS)}.get(checker, (SINGLE,))
 
 
 def checkers() -> list[str]:
-    """Those that decide models by `decide`."""
+    """Return the checker modules that have a `decide` entry point."""
     return sorted({model.checker for model in MODELS.values()} - {"", "linearizability"})
 
 
 def table(chosen: Sequence[str], sizes: Sequence[int], folder: Path) -> Table:
-    """Every checker at every size."""
+    """Measure every checker at every size."""
     shown = Table(title="checkers")
     timed = [heading for name in ("read", "first", "again") for heading in (name, "growth")]
     for heading in ("checker", "history", "operations", *timed, "x", "MB", "verdicts"):
@@ -206,7 +210,7 @@ def table(chosen: Sequence[str], sizes: Sequence[int], folder: Path) -> Table:
                 if not path.exists():
                     alone.submit(write, kind, operations, path).result()
             figures: dict[int, list[Figure]] = {operations: [] for operations in sizes}
-            for operations in [*sizes] * 3:  # in turns: the machine is faster at some times than at others
+            for operations in [*sizes] * 3:  # interleaved, because machine speed varies over time
                 rounds = max(1, MEAN // operations)
                 figures[operations].append(alone.submit(measure, checker, paths[operations], rounds).result())
             before: Figure | None = None
@@ -219,12 +223,12 @@ def table(chosen: Sequence[str], sizes: Sequence[int], folder: Path) -> Table:
 
 
 def write(kind: str, operations: int, path: Path) -> None:
-    """Make a history."""
+    """Generate a history and write it to `path`."""
     write_history(HISTORIES[kind](operations, seed=operations), path)
 
 
 def told(figure: Figure, before: Figure | None) -> Iterator[str]:
-    """The cells of a row."""
+    """Yield the cells of a table row."""
     for name in ("read", "first", "again") if figure.verdicts else ("read",):
         yield f"{getattr(figure, name):.2f}"
         yield f"{getattr(figure, name) / getattr(before, name):.1f}" if before else ""

@@ -1,1 +1,1 @@
-"""What comes before what: was every message shown after what it depends on, and is every read explained by its past?"""
+"""Checkers for causal consistency of histories, and for causal delivery and vector clocks in traces."""

@@ -1,4 +1,4 @@
-"""The clock condition: a message happened before another exactly when its vector clock is less."""
+"""Checker for the strong clock condition of vector clocks."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .tell import at, graph_of, tell, tell_path
 
-COUNTING = "clocks that count messages, O(n k)"
+COUNTING = "message-counting vector clocks, O(n k)"
 PAIRWISE = "all pairs, O(n² k)"
 
 
 class ClockCondition:
-    """Decides from a trace whether the vector clocks that messages carry tell exactly what happened before what.
+    """Checks that the vector clocks on messages characterize happens-before exactly.
 
-    That is the strong clock condition (Fidge 1988, Mattern 1989): of two messages the first happened before
-    the second if and only if its clock is less: in no component more, and in one less at least. Happens-before is the
-    checker's own (see `happens_before`). Clocks may count anything.
+    This is the strong clock condition (Fidge 1988, Mattern 1989): a happens before b if and only if the clock of a is
+    less than the clock of b, that is, no component is greater and at least one is less. The checker computes
+    happens-before from the trace (see `happens_before`). The clocks may count any kind of event.
     """
 
     def check(self, trace: Trace, /) -> Verdict:
-        """Refuted by the first message whose clock is wrong about an earlier or a later one.
+        """Return the verdict; the first message whose clock contradicts happens-before refutes.
 
         Raises:
-            MalformedHistory: the clock of a post is not made of pairs of a node and a number.
+            MalformedHistory: A clock is not a list of (node, count) pairs.
         """
         order = HappensBefore(trace)
         if order.inapplicable:
@@ -53,10 +53,10 @@ class ClockCondition:
 
 
 def clock_of(post: Posted) -> Mapping[str, int]:
-    """The clock that a message carries.
+    """Return the vector clock of a message.
 
     Raises:
-        MalformedHistory: it is not made of pairs of a node and a number.
+        MalformedHistory: The clock is not a list of (node, count) pairs.
     """
     clock: dict[str, int] = {}
     pairs = post.note.fact("clock")
@@ -66,21 +66,21 @@ def clock_of(post: Posted) -> Mapping[str, int]:
                 clock[node] = count
             case _:
                 raise MalformedHistory(
-                    f"{post.note.node} posts {post} with the clock {to_json(pairs)}",
+                    f"{post.note.node} posts {post} with the invalid clock {to_json(pairs)}",
                     field="clock",
-                    hint='A clock is made of pairs of a node and a number, such as [["n1",2],["n2",1]]',
+                    hint='Write a clock as a list of [node, count] pairs, such as [["n1",2],["n2",1]]',
                 )
     return clock
 
 
 def _counts_messages(post: Posted, clock: Mapping[str, int], nodes: Sequence[str]) -> bool:
-    """Whether the clock is what the checker's own is, of which the condition is known to hold."""
+    """Return whether the clock equals the checker's own vector clock, which satisfies the condition."""
     counted = {node: count for node, count in zip(nodes, post.past, strict=True) if count}
     return {node: count for node, count in clock.items() if count} == counted
 
 
 def _first_wrong(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> tuple[Posted, Posted] | None:
-    """Two messages whose clocks are wrong about them, in the order that clocks or happens-before give them."""
+    """Return two messages whose clocks contradict happens-before, in clock order or in happens-before order."""
     claimed = _ranks(clocks)
     node = np.array([post.node for post in order.posts])
     number = np.array([post.number for post in order.posts])
@@ -99,7 +99,7 @@ def _first_wrong(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> t
 
 
 def _ranks(clocks: Sequence[Mapping[str, int]]) -> npt.NDArray[np.int64]:
-    """The clocks as a matrix: in place of each number its rank within its component, since numbers may be of any size."""
+    """Return the clocks as a matrix of ranks within each component, because the counts may overflow int64."""
     names = dict.fromkeys(node for clock in clocks for node in clock)
     columns: list[Any] = []
     for node in names:
@@ -114,19 +114,19 @@ def _told(post: Posted) -> str:
 
 
 def _lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
-    """The first happened before the last, and the clocks do not say so."""
+    """Explain that `first` happens before `last` although its clock is not less."""
     path = order.path(first, last)
     wrong = f"the clock {_told(first)} is not less than {_told(last)}"
     return Anomaly(
         kind="causality-lost",
-        story=(*tell_path(path), f"Yet {wrong}"),
+        story=(*tell_path(path), f"But {wrong}"),
         facts=(first.note, last.note),
         graph=graph_of(path, (last.note, first.note, wrong)),
     )
 
 
 def _invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
-    """The clocks say that the first happened before the last, and it did not."""
+    """Explain that the clocks order `first` before `last` although happens-before does not."""
     of, known = order.nodes[first.node], last.past[first.node]
     extent = f"no message of {of} after {order.of_node(first.node)[known - 1]}" if known else f"no message of {of}"
     in_time = sorted((first, last), key=lambda post: post.at)
@@ -134,8 +134,8 @@ def _invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
         kind="causality-invented",
         story=(
             *(f"{tell(post.note)} {at(post.note)}" for post in in_time),
-            f"The clock {_told(first)} is less than {_told(last)}, as if {first} had happened before {last}",
-            f"Yet {extent} had come to {last.note.node} by then",
+            f"The clock {_told(first)} is less than {_told(last)}, which implies that {first} happened before {last}",
+            f"But {extent} had reached {last.note.node} by then",
         ),
         facts=tuple(post.note for post in in_time),
         graph=graph_of((), (first.note, last.note, "its clock is less")),

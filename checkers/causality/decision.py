@@ -1,4 +1,7 @@
-"""The causal models: no circularity, weak causal consistency, causal convergence, also in real time or of transactions."""
+"""Entry point for the causal models: no circularity, weak causal consistency and causal convergence.
+
+Causal convergence is also checked for transactions and with real-time order. See `patterns` for the algorithm.
+"""
 
 from __future__ import annotations
 
@@ -29,23 +32,23 @@ DEMANDS: Final[dict[str, Demand]] = {
     "isolation.causal": "arbitration",
     "causal.real-time": "real-time",
 }
-"""What an order of all operations must do for each model to hold."""
+"""The condition that a total order of the operations must meet for each model."""
 
 _METHODS: Final[dict[Demand, str]] = {
-    "causes": "session order and reads-from have no cycle",
-    "past": "the causal past of every read, as vector clocks",
-    "arbitration": "vector clocks, and one order of the writes that all reads allow",
-    "real-time": "vector clocks, and one order of all operations that reads and real time allow",
+    "causes": "cycle detection in session order and reads-from",
+    "past": "vector clocks of the causal past of each read",
+    "arbitration": "vector clocks and an arbitration order of the writes",
+    "real-time": "vector clocks and an arbitration order that respects real time",
 }
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
-    """The verdict on each of these models. O(n k) for n reads and writes of k sessions.
+    """Return the verdict for each model in `ids`, in O(n k) for n reads and writes in k sessions.
 
     A transaction counts as one operation.
 
     Raises:
-        MalformedHistory: the history cannot be paired, or a transaction is no list of reads and writes.
+        MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
     try:
         checker = _Decision(reads_from(history, outside=outside), outside)
@@ -59,7 +62,7 @@ def _about(name: str) -> dict[str, str]:
 
 
 class _Decision:
-    """One history, for all models."""
+    """Checks one history against several causal models, sharing the analysis."""
 
     def __init__(self, traced: ReadsFrom, outside: Outside) -> None:
         self.traced, self.outside = traced, outside
@@ -68,48 +71,48 @@ class _Decision:
         self.findings = findings(traced, checker="", consistency="", method="")
 
     def verdict(self, name: str) -> Verdict:
-        demand = DEMANDS[name]
-        about: dict[str, Any] = {**self.findings, **_about(name)}
-        if (unexplained := _unexplained(self.traced, demand)) is not None:
-            return self._refuted(unexplained, demand, about)
-        if (size := self._too_large(demand)) is not None:
-            return Undecided(size, **about)
-        if (found := _pattern(self.patterns, demand)) is not None:
-            return self._refuted(self._anomaly(*found), demand, about)
+        condition = DEMANDS[name]
+        metadata: dict[str, Any] = {**self.findings, **_about(name)}
+        if (unexplained := _unexplained(self.traced, condition)) is not None:
+            return self._refuted(unexplained, condition, metadata)
+        if (size := self._too_large(condition)) is not None:
+            return Undecided(size, **metadata)
+        if (found := _pattern(self.patterns, condition)) is not None:
+            return self._refuted(self._anomaly(*found), condition, metadata)
         if self.traced.oddities:
-            return Undecided("a read is explained by no write that stood, so that not all causes are known", **about)
-        if demand == "real-time" and not self.traced.history.header.tells_real_time:
-            return Undecided(f"not applicable: {NO_CLOCK}", **about)
-        about["evidence"] = {**about["evidence"], **self._counts(demand)}
-        upheld = Upheld(**about, witness=CausalWitness(self._order(demand), demand, self.outside))
+            return Undecided("a read matches no committed write, so the causal order is incomplete", **metadata)
+        if condition == "real-time" and not self.traced.history.header.tells_real_time:
+            return Undecided(f"not applicable: {NO_CLOCK}", **metadata)
+        metadata["evidence"] = {**metadata["evidence"], **self._counts(condition)}
+        upheld = Upheld(**metadata, witness=CausalWitness(self._order(condition), condition, self.outside))
         return proven(self.traced, upheld)
 
-    def _refuted(self, anomaly: Anomaly, demand: Demand, about: dict[str, Any]) -> Verdict:
-        """By an anomaly, unless something that is not known of the history would explain it."""
+    def _refuted(self, anomaly: Anomaly, condition: Demand, metadata: dict[str, Any]) -> Verdict:
+        """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""
         reason = excuse(
             self.traced,
             anomaly.history,
             self.outside,
-            lambda other: _shown(demand, other) is None,
-            but=_ignored(demand),
+            lambda other: _shown(condition, other) is None,
+            but=_ignored(condition),
         )
-        return Refuted(anomaly, **about) if reason is None else Undecided(reason, **about)
+        return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
-    def _too_large(self, demand: Demand) -> str | None:
-        """Why the clocks are not even begun with."""
-        if demand == "causes" or self.patterns.past.causes.is_cyclic:
+    def _too_large(self, condition: Demand) -> str | None:
+        """Return the reason why the vector clocks would be too large, or None."""
+        if condition == "causes" or self.patterns.past.causes.is_cyclic:
             return None
         return too_large(len(self.traced), self.patterns.past.chains)
 
-    def _anomaly(self, demand: Demand, pattern: Pattern) -> Anomaly:
+    def _anomaly(self, condition: Demand, pattern: Pattern) -> Anomaly:
         if pattern not in self.minimal:
             rows = involved(self.traced, pattern)
-            self.minimal[pattern] = minimal_anomaly(self.traced, rows, partial(_shown, demand))
+            self.minimal[pattern] = minimal_anomaly(self.traced, rows, partial(_shown, condition))
         return self.minimal[pattern]
 
-    def _order(self, demand: Demand) -> Numbers:
-        """All transactions as the demand wants them."""
-        match demand:
+    def _order(self, condition: Demand) -> Numbers:
+        """Return a total order of the transactions that meets the condition."""
+        match condition:
             case "causes" | "past":
                 return self.patterns.past.causes.order
             case "arbitration":
@@ -118,53 +121,55 @@ class _Decision:
                 order = self.patterns.in_real_time.order
                 return order[order < len(self.traced)]
 
-    def _counts(self, demand: Demand) -> dict[str, int]:
+    def _counts(self, condition: Demand) -> dict[str, int]:
         past = self.patterns.past
-        if demand == "causes":
+        if condition == "causes":
             return {}
         passed_over = int(np.count_nonzero(past.conflicts.overwriter >= 0))
         return {"passed_over": passed_over} | (
-            {} if demand == "past" else {"inferred": len(past.conflict_edges.before)}
+            {} if condition == "past" else {"inferred": len(past.conflict_edges.before)}
         )
 
 
-def _shown(demand: Demand, traced: ReadsFrom) -> Anomaly | None:
-    """What the history shows against a demand."""
-    if (unexplained := _unexplained(traced, demand)) is not None:
+def _shown(condition: Demand, traced: ReadsFrom) -> Anomaly | None:
+    """Return an anomaly that violates the condition, or None."""
+    if (unexplained := _unexplained(traced, condition)) is not None:
         return unexplained
     patterns = Patterns(traced)
-    found = _pattern(patterns, demand)
+    found = _pattern(patterns, condition)
     return None if found is None else tell(traced, found[1])
 
 
-def _unexplained(traced: ReadsFrom, demand: Demand) -> Anomaly | None:
-    """A read without a write."""
-    if demand != "causes":
+def _unexplained(traced: ReadsFrom, condition: Demand) -> Anomaly | None:
+    """Return the first read anomaly that violates the condition, or None."""
+    if condition != "causes":
         return odd(traced)
     fixed = {identity(traced.keys[key]) for key in traced.fixed}
-    passing = {identity(key) for key, _ in traced.started_as} - fixed  # it may have read what was there for a while
-    others = [oddity for oddity in traced.oddities if identity(oddity.key) not in passing]
-    return odd(replace(traced, oddities=tuple(others)), but=_ignored(demand))
+    unsure_keys = {
+        identity(key) for key, _ in traced.started_as
+    } - fixed  # these reads may have seen an intermediate write
+    others = [read for read in traced.oddities if identity(read.key) not in unsure_keys]
+    return odd(replace(traced, oddities=tuple(others)), but=_ignored(condition))
 
 
-def _ignored(demand: Demand) -> tuple[OddKind, ...]:
-    """What a transaction read of itself, or of what another one overwrote, makes nothing its own cause."""
-    return ("internal", "intermediate") if demand == "causes" else ()
+def _ignored(condition: Demand) -> tuple[OddKind, ...]:
+    """Return the kinds of read anomaly to ignore: internal and intermediate reads create no causal cycle."""
+    return ("internal", "intermediate") if condition == "causes" else ()
 
 
-def _pattern(patterns: Patterns, demand: Demand) -> tuple[Demand, Pattern] | None:
-    """The first pattern that the demand forbids, and the least demand that forbids it."""
+def _pattern(patterns: Patterns, condition: Demand) -> tuple[Demand, Pattern] | None:
+    """Return the first bad pattern that the condition forbids, with the weakest condition that forbids it."""
     if patterns.circular is not None:
         return "causes", patterns.circular
-    if demand == "causes":
+    if condition == "causes":
         return None
     if found := patterns.overwritten or patterns.torn:
         return "past", found
-    if demand == "past":
+    if condition == "past":
         return None
     if patterns.disagreement is not None:
         return "arbitration", patterns.disagreement
-    if demand == "real-time" and patterns.traced.history.header.tells_real_time:
+    if condition == "real-time" and patterns.traced.history.header.tells_real_time:
         in_time = patterns.disagreement_in_time
         return None if in_time is None else ("real-time", in_time)
     return None

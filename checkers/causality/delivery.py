@@ -1,4 +1,4 @@
-"""Causal delivery: no node shows a message before one that happened before it."""
+"""Checker for causal delivery: no node shows a message before one that happened before it."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .tell import at, graph_of, tell, tell_path
 
-METHOD = "vector clocks of the checker, O(n k)"
+METHOD = "vector clocks computed from the trace, O(n k)"
 
 
 @dataclass
 class ShownMessages:
-    """What a node has shown.
+    """The messages that one node has shown.
 
     Attributes:
-        complete: by node, how many of its messages are shown without a gap from the first.
-        shown: the messages that are shown.
-        held: those that were posted or taken in here, and are not shown yet.
+        complete: For each sender, the length of the prefix of its messages that has been shown.
+        shown: The IDs of the shown messages.
+        held: Messages that were posted or delivered here but not shown yet.
     """
 
     complete: list[int]
@@ -30,17 +30,17 @@ class ShownMessages:
     held: dict[Hashable, Posted] = field(default_factory=dict)
 
     def lacking(self, post: Posted, order: HappensBefore) -> Posted | None:
-        """A message that happened before this one and is not shown; what it answers, if that is one."""
-        answered = order.find(post.note.fact("reply_to"))
-        if answered and answered.precedes(post) and identity(answered.message) not in self.shown:
-            return answered
+        """Return a causal predecessor of `post` that has not been shown, preferably the message it replies to."""
+        parent = order.find(post.note.fact("reply_to"))
+        if parent and parent.precedes(post) and identity(parent.message) not in self.shown:
+            return parent
         for node, (shown, past) in enumerate(zip(self.complete, post.past, strict=True)):
             if shown < past - (node == post.node):
                 return order.of_node(node)[shown]
         return None
 
     def take(self, post: Posted, order: HappensBefore, *, is_shown: bool) -> None:
-        """The node has it, and perhaps shows it."""
+        """Record that the node has received or shown the message."""
         message = identity(post.message)
         if not is_shown:
             self.held[message] = post
@@ -54,45 +54,50 @@ class ShownMessages:
         self.complete[post.node] = complete
 
     def forget(self, order: HappensBefore) -> None:
-        """The node has crashed: it owes nothing of what it had."""
+        """Treat all held messages as shown, because a node that crashes need not show them."""
         for post in list(self.held.values()):
             self.take(post, order, is_shown=True)
 
 
 class CausallyDelivered:
-    """Decides from a trace whether every node showed every message after all that happened before it.
+    """Checks that every node shows each message after all of its causal predecessors.
 
-    Happens-before is the checker's own (see `happens_before`). What a node had shown, posted or taken in when it crashed is
-    not held against it: that it forgets is another question.
+    The checker computes happens-before from the trace (see `happens_before`). Messages that a node had shown, posted or
+    delivered before a crash count as shown, because durability is a separate property.
     """
 
     def check(self, trace: Trace, /) -> Verdict:
-        """Refuted by the first note `shown` that comes too early."""
+        """Return the verdict; the first `shown` note that precedes one of its causes refutes."""
         order = HappensBefore(trace)
         about: dict[str, Any] = {"checker": "causal-delivery", "method": METHOD}
         if order.inapplicable:
             return Undecided(f"not applicable: {order.inapplicable}", **about)
-        shelves = {node: ShownMessages([0] * len(order.nodes)) for node in order.nodes}
+        by_node = {node: ShownMessages([0] * len(order.nodes)) for node in order.nodes}
         count, shown = len(order.posts), 0
         for place, note in enumerate(trace):
-            shelf = shelves[note.node]
+            messages = by_node[note.node]
             if note.kind == "crash":
-                shelf.forget(order)
+                messages.forget(order)
             elif note.kind in {"posted", "delivered", "shown"}:
                 post = order.post_of(note)
                 if post is None:
-                    return Undecided(f"not applicable: {tell(note)}, which nobody has posted", **about)
-                lacking = shelf.lacking(post, order) if note.kind == "shown" else None
+                    return Undecided(f"not applicable: {tell(note)}, which was never posted", **about)
+                lacking = messages.lacking(post, order) if note.kind == "shown" else None
                 if lacking is not None:
                     return Refuted(_too_early(trace[place:], order, post, lacking), operations=count, **about)
-                shelf.take(post, order, is_shown=note.kind == "shown")
+                messages.take(post, order, is_shown=note.kind == "shown")
                 shown += note.kind == "shown"
-        told = {"messages": count, "deliveries": order.deliveries, "shown": shown, "ordered_pairs": order.ordered_pairs}
-        return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=told, **about)
+        evidence = {
+            "messages": count,
+            "deliveries": order.deliveries,
+            "shown": shown,
+            "ordered_pairs": order.ordered_pairs,
+        }
+        return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=evidence, **about)
 
 
 def _too_early(notes: Sequence[Note], order: HappensBefore, post: Posted, lacking: Posted) -> Anomaly:
-    """The first of these notes, which are the rest of a trace, shows a post whose cause is lacking."""
+    """Explain that `notes[0]` shows `post` before its cause `lacking`; `notes` is the rest of the trace."""
     shown, path = notes[0], order.path(lacking, post)
     there = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")
     later = next((note for note in there if order.post_of(note) is lacking), None)
@@ -101,7 +106,7 @@ def _too_early(notes: Sequence[Note], order: HappensBefore, post: Posted, lackin
     ending = f"shows {lacking} only {at(later)}" if later else f"never shows {lacking}"
     return Anomaly(
         kind="shown-before-its-cause",
-        story=(*tell_path(path), f"Yet {tell(shown)} {at(shown)}, and {ending}"),
+        story=(*tell_path(path), f"But {tell(shown)} {at(shown)}, and {ending}"),
         facts=(lacking.note, post.note, shown),
         graph=graph_of(path, *edges),
     )

@@ -1,4 +1,4 @@
-"""Reads that no write of another transaction explains: an anomaly by themselves, whatever the order of operations."""
+"""Explanations of read anomalies: reads that are invalid in every order of the operations."""
 
 from __future__ import annotations
 
@@ -22,78 +22,78 @@ KINDS: Final[Mapping[OddKind, str]] = {
     "internal": "internal-read",
     "future": "own-future-read",
 }
-"""The anomaly that each kind of oddity is."""
+"""The reported anomaly kind for each kind of read anomaly."""
 
 
 def odd(traced: ReadsFrom, *, but: Collection[OddKind] = ()) -> Anomaly | None:
-    """The first read that no write of another transaction explains, `but` for some kinds; None where there is none.
+    """Return the first read anomaly whose kind is not in `but`, or None.
 
-    It refutes every model that says what a read may return. The anomaly has no graph: there is no cycle. Its history holds
-    the operations of the story, and the writes that these read besides.
+    A read anomaly refutes every model that constrains what reads return. It involves no cycle and so has no graph. Its
+    history contains the operations of the explanation and the writes that they read from.
     """
-    candidates = [oddity for oddity in traced.oddities if oddity.kind not in but]
+    candidates = [read for read in traced.oddities if read.kind not in but]
     if not candidates:
         return None
-    oddity = min(candidates, key=lambda each: (int(traced.numbers[each.reader]), tuple(KINDS).index(each.kind)))
-    operations, story = _told(traced, oddity)
-    return with_its_history(traced, Anomaly(KINDS[oddity.kind], story, operations))
+    read = min(candidates, key=lambda each: (int(traced.numbers[each.reader]), tuple(KINDS).index(each.kind)))
+    operations, lines = _told(traced, read)
+    return with_its_history(traced, Anomaly(KINDS[read.kind], lines, operations))
 
 
-def _told(traced: ReadsFrom, oddity: Oddity) -> _Told:
-    reader, writer, what = traced.operation(oddity.reader), oddity.writer, _what(oddity)
-    if oddity.kind == "thin-air":
-        return _thin_air(traced, oddity)
-    assert writer is not None, f"an oddity of kind {oddity.kind} has a writer"
-    match oddity.kind:
+def _told(traced: ReadsFrom, read: Oddity) -> _Told:
+    reader, writer, what = traced.operation(read.reader), read.writer, _what(read)
+    if read.kind == "thin-air":
+        return _thin_air(traced, read)
+    assert writer is not None, f"a read anomaly of kind {read.kind} has a writer"
+    match read.kind:
         case "aborted":
-            failed = f"{writer} failed, so that it certainly took no effect"
-            return (writer, reader), (failed, f"{reader} read {what}, which only it would have written")
+            failed = f"{writer} failed, so it had no effect"
+            return (writer, reader), (failed, f"{reader} read {what}, which only the failed operation wrote")
         case "intermediate":
-            overwrote = f"{writer} wrote {what}, and overwrote it itself"
-            return (writer, reader), (overwrote, f"{reader} read it all the same")
+            overwrote = f"{writer} wrote {what} and then overwrote it"
+            return (writer, reader), (overwrote, f"{reader} read that intermediate value")
         case "future":
-            why = "Only it writes that value there, and it does so later"
-        case "internal" if _wrote_before(reader, oddity):
-            why = "It had written another value there before, and a transaction reads its own writes"
+            why = "The only write of that value comes later in the same transaction"
+        case "internal" if _wrote_before(reader, read):
+            why = "It had written a different value to that key, and a transaction must read its own writes"
         case "internal":
-            why = "It had read another value there before, and nobody else's write comes between the steps of a transaction"
+            why = "It had read a different value of that key, and reads within a transaction must be repeatable"
     return (reader,), (f"{reader} read {what}", why)
 
 
-def _thin_air(traced: ReadsFrom, oddity: Oddity) -> _Told:
-    reader = traced.operation(oddity.reader)
-    began = [value for key, value in traced.started_as if identity(key) == identity(oddity.key)]
-    story = (f"{reader} read {_what(oddity)}", "No operation of this history writes that value there")
+def _thin_air(traced: ReadsFrom, read: Oddity) -> _Told:
+    reader = traced.operation(read.reader)
+    began = [value for key, value in traced.started_as if identity(key) == identity(read.key)]
+    lines = (f"{reader} read {_what(read)}", "No operation in this history wrote that value")
     if not began:
-        initial = () if oddity.key is None else (" of that key",)
-        return (reader,), (*story, "".join(("Nor is it the initial value", *initial)))
-    first = traced.operation(_first_of_initial(traced, oddity))
+        initial = () if read.key is None else (" of that key",)
+        return (reader,), (*lines, "".join(("It is not the initial value", *initial)))
+    first = traced.operation(_first_of_initial(traced, read))
     return (first, reader), (
-        *story,
-        f"Nor can it have been there at first: that was {to_json(began[0])}, as nobody wrote it and {first} read it",
+        *lines,
+        f"The initial value must be {to_json(began[0])}, because {first} read it and no operation wrote it",
     )
 
 
-def _first_of_initial(traced: ReadsFrom, oddity: Oddity) -> int:
-    """The first transaction that read what a key is taken to have begun with."""
-    keys = [number for number, key in enumerate(traced.keys) if identity(key) == identity(oddity.key)]
+def _first_of_initial(traced: ReadsFrom, read: Oddity) -> int:
+    """Return the first transaction that read the assumed initial value of the key."""
+    keys = [number for number, key in enumerate(traced.keys) if identity(key) == identity(read.key)]
     is_such = (traced.reads[:, 2] == INITIAL) & np.isin(traced.reads[:, 1], keys)
     return int(traced.reads[is_such, 0].min())
 
 
-def _wrote_before(reader: Operation, oddity: Oddity) -> bool:
-    """Whether a transaction had written another value of the key when it read that one."""
+def _wrote_before(reader: Operation, read: Oddity) -> bool:
+    """Return whether the transaction had written a different value to the key before the anomalous read."""
     steps: Any = reader.result
-    written = identity(oddity.value)
+    written = identity(read.value)
     for kind, key, value in steps:
-        if identity(key) == identity(oddity.key):
+        if identity(key) == identity(read.key):
             if kind in {"w", ":w"}:
                 written = identity(value)
-            elif identity(value) == identity(oddity.value) != written:
+            elif identity(value) == identity(read.value) != written:
                 return True
     return False
 
 
-def _what(oddity: Oddity) -> str:
-    value = to_json(oddity.value)
-    return value if oddity.key is None else f"{value} of key {to_json(oddity.key)}"
+def _what(read: Oddity) -> str:
+    value = to_json(read.value)
+    return value if read.key is None else f"{value} of key {to_json(read.key)}"

@@ -1,4 +1,4 @@
-"""The causal order of a history of reads and writes: session order and who read from whom."""
+"""The causal order of a history: the transitive closure of session order and reads-from."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from .order import Clocks, Conflicts, Precedence, conflicts, joined, precedes
 from .paths import Predecessors
 
 Why: TypeAlias = Literal["so", "wr", "conflict", "rb"]
-"""The reason of an edge: session order, read-from, a read that passed over a write, real time."""
+"""The kind of an edge: session order, reads-from, write conflict or real-time order (returns-before)."""
 
 
 @dataclass(frozen=True, eq=False)
 class Edges:
-    """Edges between transactions. `cause` is a row of the reads, for those that are there because of a read; else -1."""
+    """Edges of one kind between transactions. `cause` is the index of the read that induces each edge, or -1."""
 
     before: Numbers
     after: Numbers
@@ -31,12 +31,12 @@ class Edges:
 
 
 def _edges(before: Numbers, after: Numbers, why: Why) -> Edges:
-    """Edges that are there because of no read."""
+    """Return edges that no read induces."""
     return Edges(before, after, why, np.broadcast_to(np.int64(-1), len(before)))
 
 
 class Relation(Precedence):
-    """Edges for several reasons together, and their paths and cycles."""
+    """A union of edges of several kinds, with path and cycle search for explanations."""
 
     def __init__(self, rows: int, *parts: Edges) -> None:
         super().__init__(rows, [(part.before, part.after) for part in parts])
@@ -44,18 +44,17 @@ class Relation(Precedence):
 
     @cached_property
     def graph(self) -> Predecessors:
-        """For paths and cycles."""
         return Predecessors(self.rows, *joined(self.edges))
 
     def cycle(self) -> tuple[Hop, ...]:
-        """A short cycle; it begins where a step of another kind does."""
+        """Return a short cycle, rotated to start where the kind of edge changes."""
         steps = [self._step(edge) for edge in self.graph.cycle(self.order)]
         kinds = [step.why for step in steps]
         turn = next((at for at in range(len(steps)) if kinds[at] != kinds[at - 1]), 0)
         return _merged([*steps[turn:], *steps[:turn]])
 
     def path(self, begin: int, end: int) -> tuple[Hop, ...]:
-        """A short path from one row to another; none where they are one."""
+        """Return a short path between two rows, which is empty if they are equal."""
         if begin == end:
             return ()
         return _merged([self._step(edge) for edge in self.graph.path(begin, end) or ()])
@@ -70,7 +69,7 @@ class Relation(Precedence):
 
 
 def _merged(steps: list[Hop]) -> tuple[Hop, ...]:
-    """With runs of one session or of real time as one step each: both are transitive."""
+    """Merge consecutive session-order or real-time edges, since both relations are transitive."""
     merged: list[Hop] = []
     for step in steps:
         if merged and step.why in {"so", "rb"} and merged[-1].why == step.why:
@@ -81,10 +80,10 @@ def _merged(steps: list[Hop]) -> tuple[Hop, ...]:
 
 
 class CausalOrder:
-    """What comes before what, as far as sessions and reads say.
+    """The causal order induced by session order and reads-from.
 
-    A transaction that is not definite comes before nothing of its session. So that the past of a transaction is a prefix of
-    every chain, each such one that something follows is a chain of its own, and a session without these is a chain.
+    An indeterminate transaction precedes nothing in its session. To keep each causal past a prefix of every chain, such
+    a transaction gets its own chain unless it is the last of its session. The rest of each session forms one chain.
     """
 
     def __init__(self, traced: ReadsFrom) -> None:
@@ -95,7 +94,7 @@ class CausalOrder:
 
     @cached_property
     def session_edges(self) -> Edges:
-        """From each definite transaction to the next of its session, and to those after it that are not definite."""
+        """Edges to each transaction from the last completed transaction before it in its session."""
         by_session = self.traced.by_session
         definite = np.where(self.traced.is_definite[by_session], np.arange(self.rows), -1)
         before = np.append(-1, np.maximum.accumulate(definite))[: self.rows]
@@ -107,21 +106,21 @@ class CausalOrder:
 
     @cached_property
     def read_edges(self) -> Edges:
-        """From the write to the read."""
+        """Reads-from edges, from the writer to the reader."""
         reader, _, source = self.traced.reads.T
         cause = np.flatnonzero(source != INITIAL)
         return Edges(source[cause], reader[cause], "wr", cause)
 
     @cached_property
     def causes(self) -> Relation:
-        """Both together: the causal order."""
+        """The union of session order and reads-from."""
         return Relation(self.rows, self.session_edges, self.read_edges)
 
     def with_edges(self, more: Edges) -> Relation:
-        """The causes, and these edges."""
+        """Return the causal order extended by `more`."""
         return Relation(self.rows, *self.causes.parts, more)
 
-    # --- chains and past
+    # --- chains and vector clocks
 
     @cached_property
     def _chains(self) -> tuple[Numbers, Numbers]:
@@ -141,54 +140,54 @@ class CausalOrder:
 
     @property
     def place(self) -> Numbers:
-        """Its place there, from 0."""
+        """The 0-based position of each transaction in its chain."""
         return self._chains[1]
 
     @property
     def chains(self) -> int:
-        """How many chains there are."""
+        """The number of chains."""
         return int(self.chain.max(initial=-1)) + 1
 
     @cached_property
     def clocks(self) -> Clocks:
-        """The past of each transaction, where nothing is its own cause."""
+        """The vector clock of each transaction. Requires an acyclic causal order."""
         return self.causes.clocks(self.chain, self.place)
 
     def precedes(self, one: Numbers, other: Numbers) -> npt.NDArray[np.bool_]:
-        """Whether one transaction is in the past of the other, or is it."""
+        """Return, for each pair, whether `one` is in the causal past of `other` or equal to it."""
         return precedes(one, other, self.chain, self.place, self.clocks)
 
-    # --- what reads say of writes
+    # --- write conflicts
 
     @cached_property
     def conflicts(self) -> Conflicts:
-        """The writes that reads passed over."""
+        """For each read, the writes in its causal past that conflict with the write it returned."""
         return conflicts(self.traced.reads, self.traced.writes, self.chain, self.place, self.clocks)
 
     @cached_property
     def is_overwritten(self) -> npt.NDArray[np.bool_]:
-        """Of each conflict, whether the write that was read is in the past of the other one, as all initial values are."""
+        """For each conflict, whether the returned write (or the initial value) causally precedes the conflicting write."""
         source = self.traced.reads[self.conflicts.read, 2]
         came_first = self.precedes(np.maximum(source, 0), self.conflicts.overwriter)
         return np.where(source == INITIAL, True, came_first)
 
     @cached_property
     def conflict_edges(self) -> Edges:
-        """From a write that a read passed over to the one that it returned."""
+        """Edges from each conflicting write to the write that the read returned."""
         chosen = np.flatnonzero(~self.is_overwritten)
         read, overwriter = self.conflicts.read[chosen], self.conflicts.overwriter[chosen]
         return Edges(overwriter, self.traced.reads[read, 2], "conflict", read)
 
 
 def real_time_edges(traced: ReadsFrom) -> tuple[int, Sequence[Edges]]:
-    """What had returned before what began, as paths; and how many rows there are with it. O(n log n).
+    """Return the number of rows and the edges of a graph whose paths are the real-time order. O(n log n).
 
-    Rows behind the transactions are *barriers*: each is a moment at which something begins after something has returned.
-    What returns leads to the next barrier, a barrier to the one after it, and to what begins there. That is O(n) edges for
-    O(n^2) pairs.
+    Rows after the transactions are *barriers*: moments at which an operation is invoked after another has completed.
+    Each completed operation points to the next barrier. Each barrier points to the next one and to the operations
+    invoked there. This represents O(n^2) pairs with O(n) edges.
     """
     returned = np.argsort(traced.ended, kind="stable")[: np.count_nonzero(traced.is_definite)]
-    over = np.searchsorted(traced.ended[returned], traced.began)  # how many had returned when each began
+    over = np.searchsorted(traced.ended[returned], traced.began)  # completions before each invocation
     late = np.flatnonzero((over > 0) & (traced.numbers >= 0))
     is_barrier = np.bincount(over[late]) > 0
     barriers = len(traced) + np.arange(np.count_nonzero(is_barrier))

@@ -1,4 +1,4 @@
-"""Shortest paths and cycles among rows, for explanations."""
+"""Breadth-first search for the shortest paths and short cycles that explanations show."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from ..reads_from.traced import Numbers
 from .order import by_row
 
 _TRIES: Final = 16
-"""From how many edges of a cycle a shorter one is looked for."""
+"""Maximum number of edges of a cycle from which to search for a shorter cycle."""
 
 
 class Predecessors:
-    """Edges by where they end; paths are lists of edge numbers. Every search is O(rows + edges)."""
+    """A graph indexed by incoming edges. Paths are lists of edge indices; each search takes O(rows + edges)."""
 
     def __init__(self, rows: int, before: Numbers, after: Numbers) -> None:
         self.before, self.after = before.tolist(), after.tolist()
@@ -24,9 +24,9 @@ class Predecessors:
         self._rows = rows
 
     def path(self, begin: int, end: int, *, shorter_than: float = inf, below: float = inf) -> list[int] | None:
-        """The edges of a shortest path, at least one; None where there is none, or none that is short enough.
+        """Return a shortest nonempty path, or None if there is none with fewer than `shorter_than` edges.
 
-        It takes only edges whose numbers are `below` that.
+        Only edges with an index less than `below` are used.
         """
         via: dict[int, int] = {}
         todo = deque([(end, 0)])
@@ -53,7 +53,7 @@ class Predecessors:
         return edges
 
     def cycle(self, order: Numbers) -> list[int]:
-        """The edges of a short cycle; `order` has all rows but those that are behind one."""
+        """Return a short cycle. `order` is a topological order of the rows that are not reachable from a cycle."""
         behind = [True] * self._rows
         for row in order.tolist():
             behind[row] = False

@@ -1,7 +1,12 @@
-"""The patterns that no causal history shows (Bouajjani, Enea, Guerraoui and Hamza, On Verifying Causal Consistency, 2017).
+"""Detection of the bad patterns that characterize causal consistency.
 
-Values are unique, so who read from whom is known, and the causal order is that of sessions and reads, no more (theorem of
-section 5 there). A transaction counts as one operation; then causal convergence is what Biswas and Enea call CC.
+Source: Bouajjani, Enea, Guerraoui and Hamza, "On Verifying Causal Consistency" (2017), section 5.
+
+Precondition: written values are unique. The reads-from relation is then known, and the causal order is the transitive
+closure of session order and reads-from. A transaction counts as one operation, which makes causal convergence the model
+that Biswas and Enea call CC.
+
+Cost: O(n k) for n reads and writes in k sessions.
 """
 
 from __future__ import annotations
@@ -20,13 +25,13 @@ from .past import CausalOrder, Edges, Relation, real_time_edges
 
 @dataclass(frozen=True)
 class Pattern:
-    """What was found, by transactions.
+    """An instance of a bad pattern.
 
     Attributes:
-        kind: of the anomaly.
-        cycle: steps in a circle; for a value that was overwritten, from the write that was read to the one over it.
-        read: the read that returned what was overwritten, as a row of `ReadsFrom.reads`; -1 where there is none.
-        seen: how the write over it came into the past of that read.
+        kind: The anomaly kind.
+        cycle: The edges of the cycle. For an overwritten read, the path from the returned write to the overwriting one.
+        read: The index in `ReadsFrom.reads` of the read that returned an overwritten value, or -1.
+        seen: The causal path from the overwriting write to that read.
     """
 
     kind: str
@@ -36,12 +41,12 @@ class Pattern:
 
     @property
     def steps(self) -> tuple[Hop, ...]:
-        """All steps, in the order in which a story tells them."""
+        """All edges, in the order in which the explanation lists them."""
         return (*(each for step in self.cycle for each in (*step.support, step)), *self.seen)
 
 
 class Patterns:
-    """What a history shows of the patterns; each is looked for when somebody asks."""
+    """The bad patterns of one history, each computed on demand."""
 
     def __init__(self, traced: ReadsFrom) -> None:
         self.traced: Final = traced
@@ -49,23 +54,26 @@ class Patterns:
 
     @cached_property
     def arbitration(self) -> Relation:
-        """With what reads say about the order of writes."""
+        """The causal order extended by the conflict edges between writes."""
         return self.past.with_edges(self.past.conflict_edges)
 
     @cached_property
     def in_real_time(self) -> Relation:
-        """With real time, too."""
+        """The arbitration constraints extended by real-time order."""
         rows, edges = real_time_edges(self.traced)
         return Relation(rows, *self.arbitration.parts, *edges)
 
     @cached_property
     def circular(self) -> Pattern | None:
-        """Something is its own cause."""
+        """A cycle in the causal order (CyclicCO)."""
         return Pattern("cyclic-causality", self.past.causes.cycle()) if self.past.causes.is_cyclic else None
 
     @cached_property
     def overwritten(self) -> Pattern | None:
-        """A read returns what its own past has overwritten; only where nothing is its own cause."""
+        """A read of a value that is overwritten in its causal past (WriteCORead, WriteCOInitRead).
+
+        Requires an acyclic causal order.
+        """
         past, reads = self.past, self.traced.reads
         found = np.flatnonzero(past.is_overwritten)
         if not len(found):
@@ -81,7 +89,7 @@ class Patterns:
 
     @cached_property
     def torn(self) -> Pattern | None:
-        """No order of its past explains all that one transaction read; only where nothing is overwritten."""
+        """A transaction whose reads match no single order of its causal past. Requires no overwritten read."""
         edges = self.past.conflict_edges
         reader = self.traced.reads[edges.cause, 0]
         first = np.full(len(self.traced), len(self.traced))
@@ -98,19 +106,19 @@ class Patterns:
         return None
 
     def _contradict(self, before: Numbers, after: Numbers) -> bool:
-        """Whether no order has each of these rows before its other one, and all along the causal order."""
+        """Return whether the constraints `before[i]` < `after[i]` form a cycle with the causal order."""
         one, other = (ends.ravel() for ends in np.indices((len(before), len(before))))
         leads = self.past.precedes(after[one], before[other])
         return Precedence(len(before), [(one[leads], other[leads])]).is_cyclic
 
     @cached_property
     def disagreement(self) -> Pattern | None:
-        """No one order of the writes suits all reads; only where nothing is overwritten."""
+        """A cycle of causal and conflict edges (CyclicCF). Requires no overwritten read."""
         return self._cyclic("cyclic-arbitration", self.arbitration)
 
     @cached_property
     def disagreement_in_time(self) -> Pattern | None:
-        """No one order that keeps real time suits all reads."""
+        """A cycle of causal, conflict and real-time edges."""
         return self._cyclic("cyclic-time", self.in_real_time)
 
     def _cyclic(self, kind: str, relation: Relation) -> Pattern | None:

@@ -1,4 +1,4 @@
-"""Sentences and graphs about messages, for stories that a reader can check against the trace."""
+"""Formatting of message events and happens-before paths for explanations."""
 
 from __future__ import annotations
 
@@ -16,24 +16,23 @@ if TYPE_CHECKING:
 
 
 def name(message: Value) -> str:
-    """What a story calls a message: its id."""
     return message if isinstance(message, str) else to_json(message)
 
 
 def at(note: Note) -> str:
-    """`at 12.5 ms`."""
+    """Return the time of a note as a phrase such as "at 12.5 ms"."""
     return f"at {milliseconds(note.time)}"
 
 
 def tell(note: Note) -> str:
-    """A note as a clause, without its time."""
+    """Return a note as a clause, without its time."""
     match note.kind:
         case "posted":
             reply_to = note.fact("reply_to")
-            answers = "" if reply_to is None else f", in answer to {name(reply_to)}"
-            return f"{note.node} posts {_message(note)} ({to_json(note.fact('text'))}){answers}"
+            reply = "" if reply_to is None else f", in reply to {name(reply_to)}"
+            return f"{note.node} posts {_message(note)} ({to_json(note.fact('text'))}){reply}"
         case "delivered":
-            return f"{note.node} takes in {_message(note)}"
+            return f"{note.node} delivers {_message(note)}"
         case "shown":
             return f"{note.node} shows {_message(note)}"
         case "crash":
@@ -48,13 +47,13 @@ def _message(note: Note) -> str:
 
 
 def tell_path(path: Sequence[Note]) -> list[str]:
-    """How one message happened before another, a sentence to each step, and what follows."""
+    """Return one sentence for each step of a happens-before path, followed by the conclusion."""
     lines = [f"{tell(note)} {at(note)}" for note in path]
     return [*lines, f"So {name(path[0].fact('message'))} happened before {name(path[-1].fact('message'))}"]
 
 
 def graph_of(path: Sequence[Note], *others: tuple[Note, Note, str]) -> nx.MultiDiGraph[Any]:
-    """The path, and further edges with their reasons. Vertices are notes, told; every edge has a `reason`."""
+    """Return the graph of a path and additional edges. Vertices are formatted notes; each edge has a `reason`."""
     along = [
         (before, after, f"earlier at {after.node}" if before.node == after.node else "its message")
         for before, after in pairwise(path)

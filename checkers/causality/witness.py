@@ -1,4 +1,4 @@
-"""An order of transactions that shows that a history is causal, and its check, which shares nothing with the search."""
+"""The witness of causal consistency, and a validator that shares no logic with the checker."""
 
 from __future__ import annotations
 
@@ -17,18 +17,19 @@ Demand: TypeAlias = Literal["causes", "past", "arbitration", "real-time"]
 
 
 class NoWitness(Exception):
-    """The order does not show what it is a witness for; it says where."""
+    """A witness is invalid; the message says why."""
 
 
 @dataclass(frozen=True, eq=False)
 class CausalWitness:
-    """One order of all transactions.
+    """A total order of all transactions.
 
     Attributes:
-        order: transactions of `reads_from(history, outside=outside)`.
-        demand: what the order shows: `causes`: sessions and reads go along it, so that nothing is its own cause; `past`:
-            and no read returns what a write in its causal past had overwritten; `arbitration`: and every read returns the
-            last write of its key in its causal past, by this order; `real-time`: and it keeps real time.
+        order: Transaction indices in `reads_from(history, outside=outside)`.
+        demand: The condition that the order meets; each includes the previous ones. `causes`: it extends session order
+            and reads-from. `past`: no read returns a value that is overwritten in its causal past. `arbitration`: each
+            read returns the last write of its key in its causal past, by this order. `real-time`: it respects real-time
+            order.
     """
 
     order: Numbers
@@ -36,16 +37,16 @@ class CausalWitness:
     outside: Outside = "nothing"
 
     def recheck(self, history: History) -> None:
-        """Check the order by replaying it. O(n k log n) for n reads and writes of k sessions.
+        """Validate the order by replaying it. O(n k log n) for n reads and writes in k sessions.
 
         Raises:
-            NoWitness: the history does not do what the order is to show.
+            InvalidWitness: The order does not meet the condition for this history.
         """
         traced = reads_from(history, outside=self.outside)
         if traced.oddities:
-            raise NoWitness("no write explains one of the reads")
+            raise NoWitness("a read matches no write")
         if not np.array_equal(np.sort(self.order), np.arange(len(traced))):
-            raise NoWitness("the order is not one of all transactions")
+            raise NoWitness("the order is not a permutation of the transactions")
         rank = np.empty(len(traced), dtype=np.int64)
         rank[self.order] = np.arange(len(traced))
         before, after = _causes(traced)
@@ -60,7 +61,7 @@ class CausalWitness:
 
 
 def _causes(traced: ReadsFrom) -> tuple[Numbers, Numbers]:
-    """What comes right before what: the last definite transaction in its session, and those that it read from."""
+    """Return the direct causal edges: from the previous completed transaction in the session, and reads-from."""
     latest: dict[int, int] = {}
     before, after = list[int](), list[int]()
     session, is_definite = traced.session.tolist(), traced.is_definite.tolist()
@@ -75,7 +76,7 @@ def _causes(traced: ReadsFrom) -> tuple[Numbers, Numbers]:
 
 
 class _Replay:
-    """The past of each transaction as a count for each thread: for each session, and for each of what is not definite."""
+    """Vector clocks with one component (thread) per session and one per indeterminate transaction."""
 
     def __init__(self, traced: ReadsFrom, before: Numbers, after: Numbers) -> None:
         self.traced = traced
@@ -88,9 +89,9 @@ class _Replay:
             np.maximum(rows[row], rows[cause], out=rows[row])
 
     def check(self, rank: Numbers | None) -> None:
-        """Every read returned what its past had not overwritten and, with a rank, the last write in its past by that.
+        """Check that no read returned an overwritten value and, given `rank`, that it returned the last visible write.
 
-        Of a thread only the last write of the key is looked at: the others come before it.
+        Only the last write of the key in each thread is examined, because the others precede it.
         """
         position, thread, (writer, written) = self.traced.position, self.thread, self.traced.writes.T
         writer = writer[np.lexsort((position[writer], thread[writer], written))]
@@ -101,7 +102,7 @@ class _Replay:
         places = part * stride + position[writer]
         reads = self.traced.reads[np.argsort(self.traced.reads[:, 1], kind="stable")]
         first, beyond = (np.searchsorted(written[begins], reads[:, 1], side=side) for side in ("left", "right"))
-        passed_over = list[tuple[int, int, int]]()
+        conflicts = list[tuple[int, int, int]]()
         for step in range(int((beyond - first).max(initial=0))):
             has = first + step < beyond
             reader, _, source = reads[has].T
@@ -111,16 +112,17 @@ class _Replay:
             last = np.searchsorted(places, at * stride + count) - 1
             other = (last >= begins[at]) & (writer[last] != source)
             self._compare(reader[other], source[other], writer[last[other]], rank)
-            passed_over += zip(
-                reader[other].tolist(), source[other].tolist(), writer[last[other]].tolist(), strict=True
-            )
+            conflicts += zip(reader[other].tolist(), source[other].tolist(), writer[last[other]].tolist(), strict=True)
         if rank is None:
-            self._check_together(passed_over)
+            self._check_together(conflicts)
 
-    def _check_together(self, passed_over: Iterable[tuple[int, int, int]]) -> None:
-        """What a transaction read may all have been the last in one order of its past: readers, sources, and what came before these."""
+    def _check_together(self, conflicts: Iterable[tuple[int, int, int]]) -> None:
+        """Check that one order of each transaction's causal past explains all of its reads.
+
+        The argument has triples (reader, source, conflicting write).
+        """
         by_reader = defaultdict[int, list[tuple[int, int]]](list)
-        for reader, source, earlier in passed_over:
+        for reader, source, earlier in conflicts:
             by_reader[reader].append((source, earlier))
         for reader, pairs in by_reader.items():
             left = pairs
@@ -129,14 +131,14 @@ class _Replay:
                     (source for source, _ in left if not any(self._knows(each, source) for _, each in left)), None
                 )
                 if last is None:
-                    raise NoWitness(f"no order of its past explains all that {reader} read")
+                    raise NoWitness(f"no order of the causal past of {reader} explains all of its reads")
                 left = [(source, earlier) for source, earlier in left if source != last]
 
     def _knows(self, row: int, other: int) -> bool:
         return bool(self.pasts[row, self.thread[other]] > self.traced.position[other])
 
     def _compare(self, reader: Numbers, source: Numbers, last: Numbers, rank: Numbers | None) -> None:
-        """Reads that returned something else than the last write of a thread in their past."""
+        """Check reads that did not return the last write of a thread in their causal past."""
         wrong = source == INITIAL
         if wrong.any():
             at = int(np.argmax(wrong))
@@ -151,8 +153,7 @@ class _Replay:
 
 
 def _check_real_time(traced: ReadsFrom, order: Numbers) -> None:
-    """Nothing comes after what began when it had returned."""
     earliest = np.minimum.accumulate(np.append(traced.ended[order], NEVER)[::-1])[::-1][1:]
     late = order[(traced.numbers[order] >= 0) & (earliest < traced.began[order])]
     if len(late):
-        raise NoWitness(f"{late[0]} comes before something that had returned when it began")
+        raise NoWitness(f"{late[0]} is ordered before an operation that precedes it in real time")

@@ -1,1 +1,1 @@
-"""Consensus, judged from what the nodes noted: Raft's five properties, the state machine, and the decisions."""
+"""Safety and liveness checkers for traces of consensus protocols: Raft, Paxos and replicated state machines."""

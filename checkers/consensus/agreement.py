@@ -1,7 +1,7 @@
-"""Agreement and validity: all nodes and clients are told the same values, and somebody proposed them.
+"""Agreement and validity: all nodes and clients learn the same values, and those values were proposed.
 
-Where a protocol notes `decided(slot, value)`, these are the decisions. A Raft log decides too: the slot is the index, the
-value the command, and `committed` (with the node's own log) and `applied` are the moments when a node knows it.
+A protocol reports a decision with the note `decided(slot, value)`. In a Raft log the slot is the index and the value is
+the command; a node learns the decision when it notes `committed` (for its own log) or `applied`.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ class _Decision(NamedTuple):
 
 
 class Agreement(LogProperty):
-    """No slot is decided twice with different values, at one node or at two.
+    """Agreement: no slot is decided with two different values, on one node or across nodes.
 
-    What is `committed` is compared with what is committed, and what is `applied` with what is applied. An entry without
-    effect is not told by `applied`, and so it is not compared.
+    Committed entries are compared with committed entries, and applied entries with applied entries. An entry without
+    effect has no command in its `applied` note and is not compared.
     """
 
     name = "agreement"
@@ -41,7 +41,7 @@ class Agreement(LogProperty):
         self._first: dict[str, dict[Any, _Decision]] = {source: {} for source in self.looks_at}
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; each decision in it is held against the first one of its slot."""
+        """Compare each decision in the note with the first decision for its slot."""
         match note.kind:
             case "applied" if note.facts[2] is not None:
                 return self._decide("applied", number(note, "index"), note.facts[2], note)
@@ -67,16 +67,16 @@ def _disagree(first: _Decision, second: _Decision) -> Anomaly:
         f"{first.note.node} decides {to_json(first.value)} for slot {slot}, "
         f"and {second.note.node} decides {to_json(second.value)}:"
     )
-    rule = "All nodes decide the same value for a slot."
+    rule = "All nodes must decide the same value for a slot."
     return tell("two-decisions", headline, first.note, second.note, because=rule)
 
 
 class Validity(SafetyProperty):
-    """Only what was proposed is decided.
+    """Validity: only proposed values are decided.
 
-    A value is `proposed` before it leaves the node that proposes it, so a decision without an earlier proposal refutes.
-    A command that is applied was proposed by a leader of its term, which noted it as `appended`; if a leader of that term
-    has crashed, its notes may be missing, and nothing is said about what it proposed.
+    A node notes `proposed` before it sends the value, so a decision without an earlier proposal refutes. An applied
+    command must have been `appended` by a leader of its term. Terms in which a leader crashed are not checked, because
+    that leader's notes may be missing.
     """
 
     name = "validity"
@@ -91,7 +91,6 @@ class Validity(SafetyProperty):
         self._appended: dict[Any, list[Value]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; a decision is held against the proposals so far."""
         match note.kind:
             case "appended":
                 if self._leads.get(note.node) == note.facts[1]:
@@ -114,8 +113,8 @@ class Validity(SafetyProperty):
         value = note.fact("value")
         if identity(value) in self._proposed:
             return None
-        headline = f"{note.node} decides {to_json(value)}, which nobody had proposed:"
-        return tell("not-proposed", headline, note, because="Only a proposed value is decided.")
+        headline = f"{note.node} decides {to_json(value)}, which was never proposed:"
+        return tell("not-proposed", headline, note, because="Only a proposed value may be decided.")
 
     def _apply(self, note: Note) -> Anomaly | None:
         term, command = number(note, "term"), note.facts[2]
@@ -126,33 +125,33 @@ class Validity(SafetyProperty):
         if any(is_same(command, proposed) for proposed in self._appended.get(note.facts[:2], ())):
             return None
         headline = f"{note.node} applies {to_json(command)} of term {term}, which no leader of that term had appended:"
-        rule = "Only what a leader put into its log is applied."
+        rule = "Only entries that a leader appended may be applied."
         return tell("not-proposed", headline, leader, note, because=rule)
 
 
 class OneAnswer:
-    """Every answer shows one and the same value, which somebody had proposed before it was told; null shows nothing."""
+    """Checks that all clients learn the same value, and that it was proposed first. Null results are ignored."""
 
     name: ClassVar[str] = "one-answer"
 
     def check(self, history: History, /) -> Verdict:
-        """Refuted by the first answer that differs, or that nobody had proposed; Undecided where no answer shows a value."""
-        answers = list(_answers(history))
-        if not answers:
-            return Undecided("nothing to judge: no answer shows a value", checker=self.name)
+        """Return Refuted for the first result that differs or was not proposed, or Undecided if all results are null."""
+        responses = list(_answers(history))
+        if not responses:
+            return Undecided("nothing to check: no operation returned a value", checker=self.name)
         proposed = self._proposed(history)
-        first = answers[0]
-        for answer in answers:
-            told = identity(answer.result)
-            if told != identity(first.result):
-                return self._refuted("two-answers", "Two answers differ:", first, answer)
-            place = proposed.get(told)
-            if place is None or answer.ended is None or place > answer.ended:
-                return self._refuted("not-proposed", f"Nobody had proposed {to_json(answer.result)}:", answer)
-        return Upheld(checker=self.name, operations=len(answers), evidence={"answers": len(answers)})
+        first = responses[0]
+        for response in responses:
+            value = identity(response.result)
+            if value != identity(first.result):
+                return self._refuted("two-answers", "Two operations returned different values:", first, response)
+            place = proposed.get(value)
+            if place is None or response.ended is None or place > response.ended:
+                return self._refuted("not-proposed", f"{to_json(response.result)} had not been proposed:", response)
+        return Upheld(checker=self.name, operations=len(responses), evidence={"answers": len(responses)})
 
     def _proposed(self, history: History) -> dict[Any, int]:
-        """When each value was proposed first."""
+        """Return the position of the first proposal of each value."""
         found: dict[Any, int] = {}
         for operation in history.operations:
             if operation.action == "propose":
@@ -161,12 +160,12 @@ class OneAnswer:
         return found
 
     def _refuted(self, kind: str, headline: str, *operations: Operation) -> Verdict:
-        rule = "All clients are told one value, which was proposed."
-        story = (headline, *(f"  {operation}" for operation in operations), rule)
-        return Refuted(Anomaly(kind, story, operations=operations), checker=self.name)
+        rule = "All clients must learn the same proposed value."
+        lines = (headline, *(f"  {operation}" for operation in operations), rule)
+        return Refuted(Anomaly(kind, lines, operations=operations), checker=self.name)
 
 
 def _answers(history: History) -> Iterator[Operation]:
-    """The operations that were answered with a value, in the order of their answers."""
-    told = [each for each in history.operations if each.outcome is Kind.OK and each.result is not None]
-    yield from sorted(told, key=lambda operation: operation.ended or 0)
+    """Yield the operations that returned a value, in completion order."""
+    completed = [each for each in history.operations if each.outcome is Kind.OK and each.result is not None]
+    yield from sorted(completed, key=lambda operation: operation.ended or 0)

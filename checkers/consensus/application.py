@@ -1,8 +1,8 @@
-"""What nodes do to their state machines.
+"""Checkers for how nodes apply log entries to their state machines.
 
-`applied` is noted when the entry takes effect: when the state machine carries out the command. An entry without effect
-(the empty entry of a new leader, a command that its session has seen already) is not noted, or noted with the command
-None. So an index that *no* node ever notes is no gap; one that some node notes, and another passes over, is.
+A node notes `applied` when its state machine executes a command. An entry without effect (a new leader's no-op, or a
+duplicate command) is either not noted or noted with the command None. An index is therefore a gap only if one node
+applies it and another skips it.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from .log_state import is_same
 
 
 class StateMachineSafety(SafetyProperty):
-    """No two nodes apply different entries at one index (Ongaro and Ousterhout, 5.4.3), nor does one node over time.
+    """State machine safety: no two entries are applied at one index (Ongaro and Ousterhout, section 5.4.3).
 
-    An entry without effect is not told, and so it is not compared.
+    This covers different nodes and one node over time. Entries without effect are not compared.
     """
 
     name = "state-machine-safety"
@@ -31,7 +31,6 @@ class StateMachineSafety(SafetyProperty):
         self._first: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; only `applied` with a command says anything here."""
         if note.kind != "applied" or note.fact("command") is None:
             return None
         self.judged += 1
@@ -41,19 +40,19 @@ class StateMachineSafety(SafetyProperty):
             return None
         headline = f"{first.node} and {note.node} apply different entries at index {index}:"
         return tell(
-            "two-commands", headline, first, note, because="All state machines apply the same entry at an index."
+            "two-commands", headline, first, note, because="All state machines must apply the same entry at an index."
         )
 
 
 class _Position(NamedTuple):
-    """Where the state machine of a node stands, and the note that says so."""
+    """The last index that a node's state machine reached, and the note that reported it."""
 
     at: int
     note: Note
 
 
 class _Skip(NamedTuple):
-    """The indices above `after` and below `before`, which a node passed over with this note."""
+    """The indices strictly between `after` and `before`, which a node skipped with this note."""
 
     after: int
     before: int
@@ -61,12 +60,11 @@ class _Skip(NamedTuple):
 
 
 class AppliesInOrder(SafetyProperty):
-    """Each node applies in ascending order, without gaps, each index once per incarnation.
+    """Checks that each node applies indices in ascending order, without gaps, once per incarnation.
 
-    A state machine in memory dies with its node. A node that restores a log starts at its snapshot (at the beginning, if
-    it has none) and applies again what is above; with `installed` it jumps to the index of a snapshot. What a snapshot
-    stands for is not passed over; nothing else may be left out. Where an incarnation after a crash restores nothing, the
-    trace does not say where its state machine is: it may begin at any index.
+    The state machine is lost in a crash. A node that restores its log starts at its snapshot, or at index 0, and
+    reapplies the later entries. With `installed` it jumps to the index of a snapshot. Only indices that a snapshot
+    covers may be skipped. If a restarted node restores nothing, its position is unknown and it may start at any index.
     """
 
     name = "applies-in-order"
@@ -81,7 +79,6 @@ class AppliesInOrder(SafetyProperty):
         self._skips: list[_Skip] = []
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; `applied` is judged, a crash begins anew, and a snapshot is a position."""
         match note.kind:
             case "applied":
                 return self._apply(note)
@@ -114,7 +111,7 @@ class AppliesInOrder(SafetyProperty):
         return None if begins_anywhere else self._skip(_Skip(before.at if before else 0, index, note))
 
     def _take_effect(self, index: int, note: Note) -> Anomaly | None:
-        """The first effect at an index turns every earlier skip of it into a gap."""
+        """Record the first effect at an index, which turns any earlier skip of that index into a gap."""
         if note.fact("command") is None or index in self._effects:
             return None
         self._effects[index] = note
@@ -132,25 +129,25 @@ class AppliesInOrder(SafetyProperty):
 
 
 def _went_back(before: _Position, note: Note) -> Anomaly:
-    index, deed = number(note, "index"), "applies" if note.kind == "applied" else "goes to"
+    index, verb = number(note, "index"), "applies" if note.kind == "applied" else "jumps to"
     if before.note.kind != "applied":
-        headline = f"{note.node} {deed} index {index} when it stands at a snapshot of index {before.at}:"
+        headline = f"{note.node} {verb} index {index} after a snapshot at index {before.at}:"
         kind = "out-of-order"
     elif index == before.at:
         headline, kind = f"{note.node} applies index {index} twice:", "applied-twice"
     else:
-        headline, kind = f"{note.node} {deed} index {index} after index {before.at}:", "out-of-order"
-    rule = "A node applies in ascending order, each index once until it crashes."
+        headline, kind = f"{note.node} {verb} index {index} after index {before.at}:", "out-of-order"
+    rule = "A node must apply indices in ascending order, once per incarnation."
     return tell(kind, headline, before.note, note, because=rule)
 
 
 def _gap(skip: _Skip, effect: Note) -> Anomaly:
-    index, passer = number(effect, "index"), skip.note
+    index, skipping = number(effect, "index"), skip.note
     before = f"after index {skip.after}" if skip.after else "first"
     return tell(
         "gap",
-        f"{passer.node} applies index {skip.before} {before} and never index {index}, which {effect.node} applied:",
-        passer,
+        f"{skipping.node} applies index {skip.before} {before} but skips index {index}, which {effect.node} applied:",
+        skipping,
         effect,
-        because="A node applies every index that has an effect.",
+        because="A node must apply every index that has an effect.",
     )

@@ -1,4 +1,4 @@
-"""At most once: no command takes effect twice, and an acknowledged one takes effect."""
+"""At-most-once execution: no command takes effect twice, and every acknowledged command takes effect."""
 
 from __future__ import annotations
 
@@ -18,14 +18,13 @@ from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
 
 class AtMostOnce(SafetyProperty):
-    """A command, named by its client and msg_id, takes effect at most once; an acknowledged one exactly once.
+    """Checks that a command (client, msg_id) takes effect at most once, and exactly once if acknowledged.
 
-    In the trace, `applied` with a command other than None is an effect (`checkers.consensus.application` has the rule). A
-    command takes effect once per state machine, so that all nodes may apply it, each once per incarnation, and all at one
-    index. An acknowledged command that nobody applied refutes when its index was passed, that is, some node has applied
-    a higher one, or another command there; until then it may still come.
+    An effect is an `applied` note whose command is not None (see `application`). Every node may apply a command once
+    per incarnation, always at the same index. An acknowledged command that was never applied refutes only after some
+    node has applied a higher index, or another command at its index.
 
-    Asked about all evidence of a run, it looks at the history, too (`TokensOnce`).
+    When called with the evidence of a run, it also checks the history with `TokensOnce`.
     """
 
     name = "at-most-once"
@@ -39,7 +38,6 @@ class AtMostOnce(SafetyProperty):
         self._highest: Note | None = None
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; effects are judged, acknowledgements remembered."""
         if note.kind in LIFECYCLE:
             self._here.pop(note.node, None)
         elif note.kind == "acknowledged" and note.facts[0] is not None and note.facts[2] is not None:
@@ -49,7 +47,7 @@ class AtMostOnce(SafetyProperty):
         return None
 
     def _acknowledge(self, note: Note) -> None:
-        """Remember where the command stands; of several places the highest, which is passed over last."""
+        """Record the highest index at which the command was acknowledged."""
         command = _command(note)
         known = self._acknowledged.get(command)
         if known is None or number(note, "index") > number(known, "index"):
@@ -70,7 +68,7 @@ class AtMostOnce(SafetyProperty):
         return None if here is note else _twice(f"takes effect twice at {note.node}", here, note)
 
     def conclude(self) -> Anomaly | None:
-        """An acknowledged command that was passed over."""
+        """Return an anomaly if an acknowledged command was skipped."""
         passed = self._highest
         if passed is None:
             return None
@@ -80,7 +78,7 @@ class AtMostOnce(SafetyProperty):
         return None
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on trace and history together: one refutation is enough, and one that holds if the other is silent."""
+        """Combine the verdicts on the trace and the history, preferring Refuted, then Upheld, then Undecided."""
         verdicts = [self.check(evidence.trace), TokensOnce().check(evidence.history)]
         return min(verdicts, key=lambda verdict: (Refuted, Upheld, Undecided).index(type(verdict)))
 
@@ -92,60 +90,60 @@ def _command(note: Note) -> Any:
 
 def _twice(what: str, first: Note, second: Note) -> Anomaly:
     headline = f"Command {to_json(first.fact('msg_id'))} of {first.fact('client')} {what}:"
-    return tell("two-effects", headline, first, second, because="A command takes effect at most once.")
+    return tell("two-effects", headline, first, second, because="A command must take effect at most once.")
 
 
 def _never(acknowledged: Note, passed: Note) -> Anomaly:
     headline = (
         f"Command {to_json(acknowledged.fact('msg_id'))} of {acknowledged.fact('client')} was acknowledged at index "
-        f"{number(acknowledged, 'index')}; index {number(passed, 'index')} was applied, and the command never:"
+        f"{number(acknowledged, 'index')}; index {number(passed, 'index')} was applied, but the command was not:"
     )
-    rule = "An acknowledged command takes effect exactly once."
+    rule = "An acknowledged command must take effect exactly once."
     return tell("no-effect", headline, acknowledged, passed, because=rule)
 
 
 class TokensOnce:
-    """No read shows a token twice.
+    """Checks that no read returns a token twice.
 
-    A token is an argument that exactly one operation in the whole history was invoked with, on that key; reads are the ok
-    operations with an array as result. An argument that was sent twice is no token: seeing it twice proves nothing.
+    A token is an argument that exactly one operation on its key was invoked with. A read is any ok operation that
+    returns an array. An argument that was sent twice is not a token, because reading it twice proves nothing.
     """
 
     name = "tokens-once"
 
     def check(self, history: History, /) -> Verdict:
-        """Refuted by the first read that shows a token twice; Undecided where no read shows any token."""
+        """Return Refuted for the first read with a duplicate token, or Undecided if no read returns a token."""
         operations = history.operations
         tokens = _tokens(operations)
-        judged = 0
+        checked = 0
         for read in operations:
             if read.outcome is not Kind.OK or not isinstance(read.result, tuple):
                 continue
             seen = Counter((identity(read.key), identity(item)) for item in read.result)
-            judged += sum(token in tokens for token in seen)
+            checked += sum(token in tokens for token in seen)
             twice = next((token for token, count in seen.items() if count > 1 and token in tokens), None)
             if twice is not None:
                 return Refuted(_read_twice(tokens[twice], read), checker=self.name, operations=len(operations))
-        told = {"tokens": len(tokens), "judged": judged}
-        if not judged:
+        evidence = {"tokens": len(tokens), "judged": checked}
+        if not checked:
             return Undecided(
-                "nothing to judge: no read shows a token", is_vacuous=True, checker=self.name, evidence=told
+                "nothing to check: no read returned a token", is_vacuous=True, checker=self.name, evidence=evidence
             )
-        return Upheld(checker=self.name, operations=len(operations), evidence=told)
+        return Upheld(checker=self.name, operations=len(operations), evidence=evidence)
 
 
 def _tokens(operations: Iterable[Operation]) -> dict[Any, Operation]:
-    """The operation of each argument that was sent only once, by key and argument."""
+    """Return the operation of each (key, argument) that was sent exactly once."""
     senders = grouped((each for each in operations if each.argument is not None), element_of)
     return {token: sent[0] for token, sent in senders.items() if len(sent) == 1}
 
 
 def _read_twice(sender: Operation, read: Operation) -> Anomaly:
     token: Value = sender.argument
-    story = (
-        f"{to_json(token)} was sent once and is read twice:",
+    lines = (
+        f"{to_json(token)} was sent once but read twice:",
         f"  {sender}",
         f"  {read}",
-        "What was sent once takes effect at most once.",
+        "A request that was sent once must take effect at most once.",
     )
-    return Anomaly("token-read-twice", story, operations=(sender, read))
+    return Anomaly("token-read-twice", lines, operations=(sender, read))

@@ -1,4 +1,4 @@
-"""Durability, judged from the trace: what was acknowledged stays on a majority of disks."""
+"""Durability checkers for Raft and Multi-Paxos traces: acknowledged entries stay on a majority of disks."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ from .log_state import HeldEntry, KnownLog, LogChange, Members, Quorum
 from .paxos import ballot_of
 from .replicas import LogProperty
 
-RULE: Final = "An acknowledged entry is on a majority of disks, and no restart loses it."
+RULE: Final = "An acknowledged entry must stay on a majority of disks, even across restarts."
 
 
 class _Acknowledged(NamedTuple):
-    """The first acknowledgement of an entry, and the configurations that its node went by."""
+    """The first acknowledgement of an entry, and the configurations in force at the acknowledging node."""
 
     note: Note
     in_force: Sequence[Members]
 
 
 class Durable(LogProperty):
-    """Each acknowledged entry is on a majority of synced disks when it is acknowledged, and ever after.
+    """Checks that each entry is on a majority of synced disks from its acknowledgement on.
 
-    A node's notes tell what is on its disk (`consensus.replicas` has the rules): what it noted as appended was synced, and what it
-    does not restore after a crash is lost. A node that is down, or has not said yet what it restored, counts as holding
-    whatever it may hold. Whatever takes an acknowledged entry from a disk (a restart, a truncation) is judged at once, so
-    at the end none is missing.
+    Disk contents are reconstructed from notes (see `replicas`): appended entries are synced, and entries that are not
+    restored after a crash are lost. A node that is down or has not yet reported what it restored counts as holding any
+    entry that it might hold. Each restart or truncation is checked immediately, so no final check is needed.
 
-    The majority is that of the configuration in force where it is acknowledged; while that one is not committed, the one
-    before it will do, by which the entry may have been committed. A later configuration counts once it is committed.
+    The majority is taken from the configuration in force at the acknowledging node. While that configuration is
+    uncommitted, the previous one also counts, because it may have committed the entry. A later configuration counts
+    once it is committed.
     """
 
     name = "durable"
@@ -46,14 +46,14 @@ class Durable(LogProperty):
         self._settled: Members | None = None
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; an acknowledgement is judged now, and again whenever a disk loses it or the members change."""
+        """Check an acknowledgement now, and again whenever a disk loses entries or the membership changes."""
         if note.kind == "acknowledged" and change.quorum is not None:
             return self._acknowledge(note, change.quorum)
         if change.all_logs is None:
             return None
         self._settled = change.settled or self._settled
         if change.settled is not None:
-            return self._judge_again(note, change.all_logs, 1, "is not on a majority of the members now")
+            return self._judge_again(note, change.all_logs, 1, "is not on a majority of the new members")
         return self._judge_again(note, change.all_logs, change.lost_from or 1, f"{note.node} has lost it")
 
     def _acknowledge(self, note: Note, quorum: Quorum) -> Anomaly | None:
@@ -67,7 +67,7 @@ class Durable(LogProperty):
         return tell("too-few-disks", headline, *_notes_of(quorum.holders, quorum.in_force), note, because=RULE)
 
     def _judge_again(self, note: Note, logs: Mapping[str, KnownLog], lost_from: int, why: str) -> Anomaly | None:
-        """Judge what was acknowledged at this index or above."""
+        """Recheck the acknowledged entries at `lost_from` and above."""
         for (index, term), acknowledged in self._acknowledged.items():
             if index < lost_from:
                 continue
@@ -75,8 +75,8 @@ class Durable(LogProperty):
             holders = {node: log.known.get(index) for node, log in logs.items() if log.may_hold(index, term)}
             if not any(configuration.has_majority(holders) for configuration in in_force):
                 headline = f"Index {index} of term {term} was acknowledged, and {why}; {_count(holders, in_force)}:"
-                told = (acknowledged.note, *_notes_of(holders, in_force), note)
-                return tell("acknowledged-lost", headline, *told, because=RULE)
+                notes = (acknowledged.note, *_notes_of(holders, in_force), note)
+                return tell("acknowledged-lost", headline, *notes, because=RULE)
         return None
 
     def _now_in_force(self, acknowledged: _Acknowledged) -> Sequence[Members]:
@@ -94,12 +94,12 @@ def _count(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members])
 
 
 def _notes_of(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members]) -> list[Note]:
-    """The notes by which those that hold the entry say so."""
+    """Return the notes in which the members reported holding the entry."""
     return [held.note for node in in_force[-1].members if (held := holders.get(node)) is not None]
 
 
 class _Disk:
-    """What an acceptor's disk holds: acceptances by slot, and a snapshot that stands for all up to a slot."""
+    """The contents of an acceptor's disk: accepted values by slot, and a snapshot of all slots up to an index."""
 
     def __init__(self) -> None:
         self.held: dict[int, Note] = {}
@@ -107,7 +107,7 @@ class _Disk:
         self.told_again: dict[int, Note] | None = None
 
     def observe(self, note: Note) -> bool:
-        """Take in a note of its node; answers whether something may have gone."""
+        """Process a note of this node, and return whether the disk may have lost data."""
         if note.kind in LIFECYCLE:
             self.told_again = {}
         elif note.kind in TRANSPORT:
@@ -128,17 +128,17 @@ class _Disk:
 
 
 def _hold(held: dict[int, Note], note: Note) -> None:
-    """Take in an acceptance: of those of a slot, the one at the highest ballot counts."""
+    """Record an acceptance unless the slot has one with a higher ballot."""
     known = held.get(number(note, "slot"))
     if known is None or ballot_of(note) >= ballot_of(known):
         held[number(note, "slot")] = note
 
 
 class DecreesDurable(SafetyProperty):
-    """The slot of an acknowledged command is on a majority of disks when it is acknowledged, and ever after.
+    """Checks that the slot of each command is on a majority of disks from its acknowledgement on.
 
-    A disk holds a slot by an acceptance, or by a snapshot that covers it; those that hold acceptances must hold one value.
-    A node that is down, or has not said yet what it restored, counts as holding what it held.
+    A disk holds a slot through an acceptance or a snapshot that covers it. The counted acceptances must have the same
+    value. A node that is down or has not yet reported what it restored counts as holding what it held before.
     """
 
     name = "decrees-durable"
@@ -149,7 +149,7 @@ class DecreesDurable(SafetyProperty):
         self._acknowledged: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; an acknowledgement is judged now, and again whenever a disk loses something."""
+        """Check an acknowledgement now, and again whenever a disk may have lost data."""
         has_lost = self._disks.setdefault(note.node, _Disk()).observe(note)
         if note.kind == "acknowledged":
             self.judged += 1
@@ -177,5 +177,5 @@ class DecreesDurable(SafetyProperty):
         has = f"only {' and '.join(sorted(holders))} have it" if len(holders) > 1 else f"only {''.join(holders)} has it"
         who = f"of {len(self._disks)} disks {has}" if holders else f"none of {len(self._disks)} disks has it"
         headline = f"Slot {slot} was acknowledged; {who}:"
-        rule = "An acknowledged command is on a majority of disks, and no restart loses it."
+        rule = "An acknowledged command must stay on a majority of disks, even across restarts."
         return tell(kind, headline, *most, *notes, because=rule)

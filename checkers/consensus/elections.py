@@ -1,4 +1,7 @@
-"""Terms, votes and leaders, and how leaders commit (Ongaro and Ousterhout, 'In Search of an Understandable Consensus Algorithm', 5.1 to 5.4)."""
+"""Raft's safety rules for terms, votes, leaders and commitment.
+
+Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", sections 5.1 to 5.4.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ from .replicas import LogProperty
 
 
 class ElectionSafety(SafetyProperty):
-    """At most one node leads in a term. The same node may be elected in it again, after a crash."""
+    """Election safety: each term has at most one leader. The same node may be reelected in it after a crash."""
 
     name = "election-safety"
     looks_at = ("leads",)
@@ -24,7 +27,6 @@ class ElectionSafety(SafetyProperty):
         self._leaders: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; only `leads` says anything here."""
         if note.kind != "leads":
             return None
         self.judged += 1
@@ -39,7 +41,7 @@ class ElectionSafety(SafetyProperty):
 
 
 class VotesOnce(SafetyProperty):
-    """A node votes for one candidate in a term, whatever crash comes between. The vote that it restored is its vote."""
+    """Checks that a node votes for at most one candidate per term, across crashes. A restored vote counts."""
 
     name = "votes-once"
     looks_at = ("voted",)
@@ -49,7 +51,6 @@ class VotesOnce(SafetyProperty):
         self._votes: dict[tuple[str, int], tuple[Value, Note]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; `voted` and `restored` tell of votes."""
         if note.kind not in self.heeds:
             return None
         candidate = note.fact("candidate" if note.kind == "voted" else "voted")
@@ -61,11 +62,13 @@ class VotesOnce(SafetyProperty):
         if first == candidate:
             return None
         headline = f"In term {term}, {note.node} votes for {first} and for {candidate}:"
-        return tell("voted-twice", headline, earlier, note, because="A node has one vote in a term, crash or no crash.")
+        return tell(
+            "voted-twice", headline, earlier, note, because="A node may vote only once per term, even across crashes."
+        )
 
 
 class TermMonotone(SafetyProperty):
-    """The current term of a node never goes back, not over a restart either."""
+    """Checks that a node's current term never decreases, even across restarts."""
 
     name = "term-monotone"
     looks_at = ("term", "voted", "leads")
@@ -75,7 +78,6 @@ class TermMonotone(SafetyProperty):
         self._highest: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; every kind that tells the current term counts."""
         if note.kind not in self.heeds:
             return None
         self.judged += 1
@@ -85,17 +87,17 @@ class TermMonotone(SafetyProperty):
             self._highest[note.node] = note
             return None
         headline = f"{note.node} is in term {term} after it was in term {number(highest, 'term')}:"
-        return tell("term-went-back", headline, highest, note, because="The current term of a node only grows.")
+        return tell("term-went-back", headline, highest, note, because="A node's current term must never decrease.")
 
 
-RULE: Final = "A write is acknowledged by the one leader of its entry's term."
+RULE: Final = "Only the leader of an entry's term may acknowledge it."
 
 
 class EntitledAnswers(SafetyProperty):
-    """Every acknowledged write was acknowledged by the one leader of its entry's term.
+    """Checks that every write is acknowledged by the only leader of its entry's term.
 
-    The node that notes `acknowledged` has noted before, in the same incarnation, that it leads in that term; and no other
-    node ever does. An acknowledgement without an index is of something that has no entry, and is not judged.
+    The acknowledging node must have noted `leads` for that term in the same incarnation, and no other node may ever
+    lead in that term. An acknowledgement without an index has no log entry and is not checked.
     """
 
     name = "entitled-answers"
@@ -108,7 +110,6 @@ class EntitledAnswers(SafetyProperty):
         self._answers: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; answers are held against leaders, and leaders against answers."""
         if note.kind in LIFECYCLE:
             self._led.pop(note.node, None)
         elif note.kind == "leads":
@@ -121,8 +122,8 @@ class EntitledAnswers(SafetyProperty):
         term = number(note, "term")
         self._led.setdefault(note.node, {})[term] = note
         self._leaders.setdefault(term, {}).setdefault(note.node, note)
-        answer = self._answers.get(term)
-        return _two_leaders(answer, note) if answer is not None and answer.node != note.node else None
+        ack = self._answers.get(term)
+        return _two_leaders(ack, note) if ack is not None and ack.node != note.node else None
 
     def _answer(self, note: Note) -> Anomaly | None:
         self.judged += 1
@@ -134,29 +135,29 @@ class EntitledAnswers(SafetyProperty):
         return None if term in self._led.get(note.node, {}) else _no_leader(note)
 
 
-def _two_leaders(answer: Note, leads: Note) -> Anomaly:
-    headline = f"{answer.node} acknowledges an entry of term {number(leads, 'term')}, in which {leads.node} leads:"
-    return tell("not-the-leader", headline, answer, leads, because=RULE)
+def _two_leaders(ack: Note, leads: Note) -> Anomaly:
+    headline = f"{ack.node} acknowledges an entry of term {number(leads, 'term')}, in which {leads.node} leads:"
+    return tell("not-the-leader", headline, ack, leads, because=RULE)
 
 
-def _no_leader(answer: Note) -> Anomaly:
+def _no_leader(ack: Note) -> Anomaly:
     headline = (
-        f"{answer.node} acknowledges an entry of term {number(answer, 'term')}, and has not led in it since it started:"
+        f"{ack.node} acknowledges an entry of term {number(ack, 'term')}, but has not led that term since it started:"
     )
-    return tell("not-the-leader", headline, answer, because=RULE)
+    return tell("not-the-leader", headline, ack, because=RULE)
 
 
-# --- how leaders commit (5.3 and 5.4.2)
+# --- commitment rules (sections 5.3 and 5.4.2)
 
-QUORUM: Final = "A leader commits what a majority of the members holds durably."
-OWN_TERM: Final = "A leader commits by counting only an entry of its own term; earlier ones are committed below it."
-STANDS: Final = "What is committed stays so: in one life of a node its commit index never goes back."
+QUORUM: Final = "A leader may commit only entries that are durable on a majority of the members."
+OWN_TERM: Final = "A leader may commit by counting replicas only in its own term; earlier entries commit indirectly."
+STANDS: Final = "A node's commit index must never decrease within an incarnation."
 
 
 class CommitStands(SafetyProperty):
-    """In one life of a node its commit index never goes back (Ongaro and Ousterhout, figure 2: it increases monotonically).
+    """Checks that a node's commit index never decreases within an incarnation (Ongaro and Ousterhout, figure 2).
 
-    What it installs from a snapshot is committed, too. A node that starts again has forgotten how far it had come.
+    An installed snapshot counts as committed. A restart resets the commit index.
     """
 
     name = "commit-stands"
@@ -167,7 +168,6 @@ class CommitStands(SafetyProperty):
         self._last: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note."""
         if note.kind in LIFECYCLE:
             self._last.pop(note.node, None)
             return None
@@ -182,17 +182,17 @@ class CommitStands(SafetyProperty):
         if index >= had:
             return None
         lost = f"index {had}" if index + 1 == had else f"indices {index + 1} to {had}"
-        headline = f"{note.node} takes back that {lost} {'is' if index + 1 == had else 'are'} committed:"
+        headline = f"{note.node} no longer considers {lost} committed:"
         return tell("commit-went-back", headline, before, note, because=STANDS)
 
 
 class CommitByQuorum(LogProperty):
-    """What a leader commits is on a majority of the disks of its members, and of its own term.
+    """Checks that a leader commits only entries of its own term that are on a majority of disks.
 
-    `committed` of a node that leads is a commit by counting: up to an entry that a majority of the configuration in force
-    at the leader holds durably (who is down or silent counts as holding what it may hold), and whose term is the leader's.
-    An entry of an older term is committed together with one of the leader's own above it; where somebody knew before that
-    it is committed, saying so is no commit. An entry that nobody knows is not judged.
+    A leader's `committed` note commits by counting replicas. The entry must be durable on a majority of the leader's
+    current configuration; a node that is down or silent counts as holding any entry that it might hold. An entry of an
+    earlier term commits only below an entry of the leader's term, unless some node already knew it to be committed.
+    Unknown entries are not checked.
     """
 
     name = "commit-by-quorum"
@@ -203,7 +203,6 @@ class CommitByQuorum(LogProperty):
         self._highest = 0
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; what a leader commits is judged."""
         if note.kind != "committed":
             return None
         index, known = number(note, "index"), self._highest
@@ -222,7 +221,7 @@ def _by_count(quorum: Quorum, held: HeldEntry, leads: Note, note: Note) -> Anoma
     if configuration.has_majority(quorum.holders):
         return None
     holders = [node for node in configuration.members if node in quorum.holders]
-    who = f"only {' and '.join(holders)} may have it" if holders else "nobody has it"
+    who = f"only {' and '.join(holders)} may have it" if holders else "no member has it"
     headline = (
         f"{note.node} commits index {held.index} of term {held.term}; "
         f"{who}, and the members are {', '.join(configuration.members)}:"

@@ -1,4 +1,4 @@
-"""Liveness after the heal: within a bound somebody leads, a decision is made, and who was left behind catches up."""
+"""Bounded liveness after the heal: a leader is elected, a decision is made, and lagging members catch up."""
 
 from __future__ import annotations
 
@@ -19,23 +19,23 @@ from .log_state import is_same
 
 
 class Reelection(Timely):
-    """After the crash of the leader, a node begins to lead, within the bound from the crash or from the heal.
+    """Checks that a new leader is elected within the bound after the leader crashes.
 
-    The leader is the node that noted the highest term in which it leads. The bound of a crash in the storm runs from the
-    heal on. In which term the next one leads is not asked here: a cluster that forgets its terms breaks other properties.
+    The leader is the node that noted `leads` with the highest term. For a crash before the heal, the bound starts at
+    the heal. The new leader's term is not checked, because a cluster that forgets its terms violates other properties.
     """
 
     name: ClassVar[str] = "reelection"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on the first crash of a leader that is not Upheld, or else Upheld."""
+        """Return the most severe verdict among the leader crashes."""
         crashes = _leader_crashes(evidence.trace)
         if not crashes:
-            return Undecided("nothing to judge: no leader crashed", checker=self.name, method=METHOD)
+            return Undecided("nothing to check: no leader crashed", checker=self.name, method=METHOD)
         verdicts = [self._judge(evidence, leads, crash) for leads, crash in crashes]
         took = max(verdict.evidence.get("took_ns", 0) for verdict in verdicts)
-        told = {"leader_crashes": len(crashes), "took_ns": took}
-        return gravest(verdicts, Upheld(checker=self.name, method=METHOD, evidence=told))
+        stats = {"leader_crashes": len(crashes), "took_ns": took}
+        return gravest(verdicts, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
     def _judge(self, evidence: Evidence, leads: Note, crash: Note) -> Verdict:
         since = max(crash.time, Timeline(evidence).heal_ns or 0)
@@ -44,7 +44,7 @@ class Reelection(Timely):
 
 
 def _leader_crashes(trace: Iterable[Note]) -> list[tuple[Note, Note]]:
-    """Each crash of the node that led in the highest term, with its `leads`."""
+    """Return the `leads` note and the `crash` note of each crash of the highest-term leader."""
     leads: Note | None = None
     crashes: dict[int, tuple[Note, Note]] = {}
     for note in trace:
@@ -57,14 +57,14 @@ def _leader_crashes(trace: Iterable[Note]) -> list[tuple[Note, Note]]:
 
 @dataclass(frozen=True, kw_only=True)
 class Decides(Timely):
-    """Eventually a decision is made: after the heal, within the bound, there is one that was not made before.
+    """Checks that a new decision is made within the bound after the heal.
 
-    It is about a slot that was not decided before, or, in a log, another entry than was ever applied there: a cluster that
-    has forgotten its log decides anew, whatever else it breaks.
+    A decision is new if its slot was undecided or, in a log, if its entry was never applied at that index. A cluster
+    that has lost its log therefore still makes progress here, although it violates other properties.
 
     Attributes:
-        asks: which operations ask for a decision; the wait begins when the first of them is invoked after the heal, and
-            without any there is nothing to judge. None: a protocol that decides without being asked.
+        asks: Selects the operations that request a decision. The bound starts when the first is invoked after the heal;
+            without one the verdict is undecided. None if the protocol decides without requests.
     """
 
     name: ClassVar[str] = "decides"
@@ -72,13 +72,13 @@ class Decides(Timely):
     asks: Callable[[Operation], bool] | None = None
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Upheld, or Refuted as late or stuck; Undecided where the run ended too early to tell."""
+        """Return Refuted if the decision is late or stuck, and Undecided if the run ended too early."""
         healed = Timeline(evidence).heal_ns
         if healed is None:
-            return Undecided("nothing to judge: the history tells of no heal", checker=self.name)
+            return Undecided("nothing to check: the history has no heal phase", checker=self.name)
         asked = healed if self.asks is None else _first_asked(evidence.history, self.asks, after_ns=healed)
         if asked is None:
-            return Undecided("nothing to judge: nobody asked for a decision after the heal", checker=self.name)
+            return Undecided("nothing to check: no client requested a decision after the heal", checker=self.name)
         return self.deadline(evidence, asked).noted("a new decision", _first_new_decision(evidence, after_ns=healed))
 
 
@@ -106,34 +106,34 @@ def _first_new_decision(evidence: Evidence, *, after_ns: int) -> Note | None:
 
 
 def _is_same_decision(note: Note, facts: Sequence[Value]) -> bool:
-    """Whether a slot was decided before, whatever the value; in a log, whether it was by this entry."""
+    """Return whether the note repeats a decision: any value for a slot, or the same entry for a log index."""
     return note.kind == "decided" or all(map(is_same, note.facts, facts))
 
 
 COMMITTED_UP_TO: Final = {"committed": "index", "installed": "index", "restored": "snapshot_index"}
-"""The notes by which a node says how far it knows the log to be committed, and which of their facts says it."""
+"""The kinds of note that report a commit index, and the fact that holds the index."""
 
 
 class _Behind(NamedTuple):
-    """A living member, and the note by which it came to know what it lacked; None: it never did."""
+    """A live member, and the note with which it caught up (None if it never did)."""
 
     node: str
     knows: Note | None
 
 
 class CatchesUp(Timely):
-    """Decides whether each living member knows, within a bound, all that anybody knew to be committed at the heal.
+    """Checks that each live member learns, within the bound, of all entries known to be committed at the heal.
 
-    A node knows it by `committed` or `installed`, or from a snapshot on its disk. Members are those of the last
-    configuration by which a living node goes, if its index is not above all commit indices; without `configured`, all
-    nodes of the trace. The time of a node that joined counts from when its configuration is known to be committed. Who is
-    down at the end owes nothing.
+    A node learns of them through `committed`, `installed` or a snapshot on its disk. The members are those of the
+    latest configuration at a live node whose index is at most the highest commit index, or all nodes if the trace has
+    no `configured` note. For a node that joined, the bound starts when its configuration is known to be committed.
+    Nodes that are down at the end are exempt.
     """
 
     name: ClassVar[str] = "catches-up"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict; on several, the worst of them."""
+        """Return the most severe verdict among the members."""
         healed = Timeline(evidence).heal_ns
         goal = None if healed is None else last_commit(evidence.trace, healed)
         if healed is None or goal is None:
@@ -143,21 +143,21 @@ class CatchesUp(Timely):
         found = []
         for each in _living(evidence.trace, members, index):
             since_ns = healed if each.node in evidence.trace.nodes else max(healed, since)
-            what = f"news at {each.node} that index {index} is committed"
+            what = f"a commit of index {index} at {each.node}"
             found.append(self.deadline(evidence, since_ns).noted(what, each.knows, goal))
         if not found:
-            return Undecided("no member lives at the end", checker=self.name)
+            return Undecided("no member is up at the end", checker=self.name)
         return gravest(found, Upheld(checker=self.name, method=METHOD, evidence={"members": len(found)}))
 
 
 def last_commit(trace: Trace, until_ns: int) -> Note | None:
-    """The note of the highest index that anybody had noted as committed by then."""
+    """Return the `committed` note with the highest index up to `until_ns`."""
     known = (note for note in trace.of_kind("committed") if note.time <= until_ns)
     return max(known, key=lambda note: number(note, "index"), default=None)
 
 
 def behind_at_heal(evidence: Evidence) -> int:
-    """How many living members lack at the heal what somebody knows to be committed."""
+    """Return the number of live members that lag behind the highest commit index at the heal."""
     healed = Timeline(evidence).heal_ns
     goal = None if healed is None else last_commit(evidence.trace, healed)
     if healed is None or goal is None:
@@ -168,16 +168,16 @@ def behind_at_heal(evidence: Evidence) -> int:
 
 
 def _membership(trace: Trace) -> tuple[int, tuple[str, ...]]:
-    """Since when the last committed configuration is known, and who its members are."""
+    """Return the time at which the last configuration was known to be committed, and its members."""
     commits = trace.of_kind("committed")
     committed = max((number(note, "index") for note in commits), default=0)
-    going_by: dict[str, Note] = {}
+    configured: dict[str, Note] = {}
     for note in trace.of_kind("configured", "crash"):
         if note.kind == "crash":
-            going_by.pop(note.node, None)
+            configured.pop(note.node, None)
         else:
-            going_by[note.node] = note
-    notes = [note for note in going_by.values() if number(note, "index") <= committed]
+            configured[note.node] = note
+    notes = [note for note in configured.values() if number(note, "index") <= committed]
     if not notes:
         return 0, trace.nodes
     last = max(notes, key=lambda note: number(note, "index"))
@@ -188,7 +188,7 @@ def _membership(trace: Trace) -> tuple[int, tuple[str, ...]]:
 
 
 def _living(trace: Trace, members: tuple[str, ...], index: int) -> Iterator[_Behind]:
-    """Each member that lives at the end, and when in its last life it came to know of that index."""
+    """Return each member that is up at the end, with the note in which its last incarnation committed `index`."""
     knows: dict[str, Note | None] = {}
     for note in trace:
         if note.kind in {"start", "restart"}:

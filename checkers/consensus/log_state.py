@@ -1,8 +1,8 @@
-"""The log of a node as its notes tell it: its entries, whom the node goes by, and what a note changes.
+"""Data types for logs reconstructed from notes: entries, prefixes, configurations and changes.
 
-A configuration is in force at a node from the append of its entry on, committed or not. A node starts a change only when
-the one before is committed, so that it goes by two at most: the last one known to be committed, and one on its way (Ongaro,
-Consensus: Bridging Theory and Practice, 4).
+A configuration takes effect at a node when its entry is appended, committed or not. A node starts a membership change
+only after the previous one is committed, so at most two configurations are in force: the last committed one and a
+pending one (Ongaro, "Consensus: Bridging Theory and Practice", chapter 4).
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from ...histories.values import Value, identity, same
 from ..runs.notes import malformed_note, number
 
 PLAIN: Final = frozenset({int, str, bool, type(None)})
-"""Types whose values are the same exactly when they are equal, and their types are."""
+"""Types whose values are identical exactly if they are equal and have the same type."""
 
 
 def is_same(left: Value, right: Value) -> bool:
-    """`values.same`, fast for what commands mostly are: one object, or tuples of words and numbers."""
+    """Return `values.same(left, right)`, with fast paths for identical objects and flat tuples."""
     if left is right:
         return True
     if type(left) is tuple and type(right) is tuple:
@@ -32,7 +32,7 @@ def is_same(left: Value, right: Value) -> bool:
 
 
 class LogPrefix(msgspec.Struct, frozen=True, eq=False):
-    """A log up to and including one entry. Two logs are the same up to there exactly when they share this object."""
+    """An interned log prefix. Two logs are equal up to an entry exactly if they share this object."""
 
     below: LogPrefix | None
     index: int
@@ -41,14 +41,14 @@ class LogPrefix(msgspec.Struct, frozen=True, eq=False):
 
 
 class Prefixes:
-    """Every prefix that some node is known to have held, each of them once."""
+    """The table of interned prefixes that any node is known to have held."""
 
     def __init__(self) -> None:
         self._above: dict[tuple[LogPrefix | None, int, int], list[LogPrefix]] = {}
         self._of_entry: dict[tuple[int, int], LogPrefix | None] = {}
 
     def above(self, below: LogPrefix | None, index: int, term: int, command: Value) -> LogPrefix:
-        """The prefix that ends with this entry, above that one."""
+        """Return the prefix that extends `below` with this entry."""
         alike = self._above.setdefault((below, index, term), [])
         for known in alike:
             if is_same(known.command, command):
@@ -59,14 +59,14 @@ class Prefixes:
         return found
 
     def of(self, index: int, term: int) -> LogPrefix | None:
-        """The one prefix that ends with the entry of this index and term; None when there is none, or more than one."""
+        """Return the prefix that ends at this index and term, or None unless there is exactly one."""
         return self._of_entry.get((index, term))
 
 
 class HeldEntry(msgspec.Struct, frozen=True):
-    """An entry in the log of a node.
+    """An entry in a node's log.
 
-    `note` is the node's own word for it, `appended` or `installed`; `prefix` is None where something below is unknown.
+    `note` is the `appended` or `installed` note that reported it. `prefix` is None if an earlier entry is unknown.
     """
 
     index: int
@@ -76,7 +76,7 @@ class HeldEntry(msgspec.Struct, frozen=True):
     prefix: LogPrefix | None
 
     def is_same_entry(self, other: HeldEntry) -> bool:
-        """Whether both are the same entry: index, term and command."""
+        """Return whether index, term and command are equal."""
         return self.index == other.index and self.term == other.term and is_same(self.command, other.command)
 
     @property
@@ -86,59 +86,58 @@ class HeldEntry(msgspec.Struct, frozen=True):
 
 
 class Members(msgspec.Struct, frozen=True):
-    """The members of a cluster, and the index of the entry that says so (0: it was set up with them)."""
+    """A cluster configuration, and the index of its log entry (0 for the initial configuration)."""
 
     index: int
     members: tuple[str, ...]
 
     def has_majority(self, nodes: Collection[str]) -> bool:
-        """Whether these nodes are more than half of the members."""
         return 2 * sum(member in nodes for member in self.members) > len(self.members)
 
 
 class Configurations:
-    """What one node goes by, as far as it has noted it."""
+    """The configurations that one node has reported."""
 
     def __init__(self) -> None:
         self._from: list[Members] = []
         self._settled = 0
 
     def go_by(self, note: Note) -> None:
-        """Take in a `configured`. Whatever came from that index on is gone: a truncation took it away."""
+        """Process a `configured` note. Configurations at its index or later were truncated and are dropped."""
         index, members = number(note, "index"), note.facts[1]
         if not isinstance(members, tuple) or not all(isinstance(member, str) for member in members):
-            raise malformed_note(note, "members", "are no list of nodes")
+            raise malformed_note(note, "members", "are not a list of nodes")
         self._from = [known for known in self._from if known.index < index]
         self._from.append(Members(index, tuple(map(str, members))))
         self.settle(self._settled)
 
     def settle(self, index: int) -> None:
-        """Take in that all entries up to this index are committed: of those configurations only the last one counts."""
+        """Mark entries up to `index` as committed, and keep only the last committed configuration."""
         self._settled = max(self._settled, index)
         while len(self._from) > 1 and self._from[1].index <= self._settled:
             del self._from[0]
 
     def unsettle(self, first: int) -> None:
-        """Take in that the log is gone from this index on, whatever was said of it."""
+        """Mark entries from `first` on as truncated, even if they were reported as committed."""
         self._settled = min(self._settled, first - 1)
 
     def in_force(self) -> Sequence[Members]:
-        """From the last one known to be committed to the current one; none where the node has not said."""
+        """Return the configurations from the last committed to the current one; empty if none was reported."""
         return tuple(self._from)
 
     @property
     def settled(self) -> Members | None:
-        """The last one that is known to be committed."""
+        """The last configuration known to be committed."""
         return self._from[0] if self._from and self._from[0].index <= self._settled else None
 
 
 class KnownLog(msgspec.Struct, frozen=True):
-    """The log of a node at some moment.
+    """A node's log at one moment.
 
     Attributes:
-        known: the known entries by index.
-        unknown: indices of entries that are there, and of which nobody knows what they are (those in `known` excepted).
-        open_from: from this index on there may be more, since the node is silent; None when there is no more.
+        known: The known entries by index.
+        unknown: Indices that are occupied; those missing from `known` have unknown contents.
+        open_from: The index from which a silent node may have more entries, or None if it has no more.
     """
 
     known: Mapping[int, HeldEntry]
@@ -146,7 +145,7 @@ class KnownLog(msgspec.Struct, frozen=True):
     open_from: int | None = None
 
     def may_hold(self, index: int, term: int) -> bool:
-        """Whether nothing rules out that the entry of this term is at this index."""
+        """Return whether the log might have an entry of this term at this index."""
         held = self.known.get(index)
         if held is not None:
             return held.term == term
@@ -154,12 +153,13 @@ class KnownLog(msgspec.Struct, frozen=True):
 
 
 class Quorum(msgspec.Struct, frozen=True):
-    """Whether a majority holds an entry.
+    """The data needed to check that a majority holds an entry.
 
     Attributes:
-        holders: the nodes that may hold it, with the entry as they have noted it; None where they have not.
-        in_force: the configurations that the node goes by which says something of the entry.
-        held, leads: the entry in its own log, if it is known, and its `leads`, if it leads.
+        holders: The nodes that might hold it, each with the entry it reported, or None if it reported none.
+        in_force: The configurations in force at the node that acknowledged or committed the entry.
+        held: The entry in that node's log, if known.
+        leads: That node's `leads` note, if it is the leader.
     """
 
     holders: Mapping[str, HeldEntry | None]
@@ -169,16 +169,18 @@ class Quorum(msgspec.Struct, frozen=True):
 
 
 class LogChange(msgspec.Struct, frozen=True):
-    """What a note did to the log of its node, and how things stand then.
+    """The effect of one note on its node's log.
 
-    `placed` are the entries that it put there (and those above, whose prefixes may have changed), `lost` the known entries
-    that went away, and `lost_from` the index from which on something may have gone, known or not; None when nothing did.
-    `committed` are the known entries of which the node says for the first time since it started that they are committed,
-    and `term` is its current term then. `elected` is the log of a node when it begins to lead.
-
-    Where the note is about an entry that a majority is to hold (`acknowledged`, or `committed` of a node that leads),
-    `quorum` tells who may hold it. `all_logs` are those of all nodes when something was lost, or when a configuration is
-    known to be committed for the first time, which is `settled` then.
+    Attributes:
+        placed: The added entries, and later entries whose prefixes may have changed.
+        lost: The known entries that were removed.
+        lost_from: The index from which known or unknown entries may have been removed, or None.
+        committed: The known entries that this incarnation reports as committed for the first time.
+        term: The node's current term when it reports them.
+        elected: The node's log when it becomes the leader.
+        quorum: The possible holders of the entry, for `acknowledged` and for a leader's `committed`.
+        all_logs: The logs of all nodes, if entries were lost or `settled` is set.
+        settled: A configuration that is now known to be committed for the first time.
     """
 
     placed: tuple[HeldEntry, ...] = ()

@@ -1,4 +1,7 @@
-"""Raft's properties of the log (Ongaro and Ousterhout, 'In Search of an Understandable Consensus Algorithm', 5.3 and 5.4)."""
+"""Raft's log properties: leader append-only, log matching and leader completeness.
+
+Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", sections 5.3 and 5.4.
+"""
 
 from __future__ import annotations
 
@@ -14,9 +17,9 @@ from .replicas import LogProperty
 
 
 class LeaderAppendOnly(LogProperty):
-    """A leader never deletes or overwrites an entry of its own log.
+    """Leader append-only: a leader never deletes or overwrites entries in its own log.
 
-    A node leads from its `leads` until it notes a higher term, or crashes.
+    A node is the leader from its `leads` note until it notes a higher term or crashes.
     """
 
     name = "leader-append-only"
@@ -27,7 +30,6 @@ class LeaderAppendOnly(LogProperty):
         self._leads: dict[str, Note] = {}
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; what a leader does to its log is judged."""
         kind = note.kind
         if kind == "leads":
             self._leads[note.node] = note
@@ -43,7 +45,7 @@ class LeaderAppendOnly(LogProperty):
 
 
 REWRITES: Final = frozenset({"appended", "truncated", "installed"})
-"""The notes by which a node that is up changes its log."""
+"""The kinds of note with which a running node changes its log."""
 
 
 def _is_in_higher_term(note: Note, *, than: Note) -> bool:
@@ -51,21 +53,19 @@ def _is_in_higher_term(note: Note, *, than: Note) -> bool:
 
 
 def _rewrites(leads: Note, note: Note, change: LogChange) -> Anomaly:
-    deed = "overwrites" if note.kind == "appended" else "deletes"
+    verb = "overwrites" if note.kind == "appended" else "deletes"
     headline = (
-        f"{note.node} leads in term {number(leads, 'term')}, and {deed} its log from index {change.lost_from} on:"
+        f"{note.node} leads in term {number(leads, 'term')}, and {verb} its log from index {change.lost_from} on:"
     )
     lost = [held.note for held in change.lost[:1]]
-    return tell(
-        f"leader-{deed}", headline, leads, *lost, note, because="A leader only appends to its log while it leads."
-    )
+    return tell(f"leader-{verb}", headline, leads, *lost, note, because="A leader may only append to its log.")
 
 
 class LogMatching(LogProperty):
-    """Two logs with an entry of the same index and term are the same up to there.
+    """Log matching: two logs that have an entry with the same index and term are identical up to that entry.
 
-    The logs of any two moments are compared: what an index and a term stand for never changes, because only the leader
-    of that term made it. Equal prefixes are one object, so that each note costs one look-up.
+    Logs from any two moments are compared, because only the leader of a term creates its entries, and they never
+    change. Prefixes are interned, so each note costs one lookup.
     """
 
     name = "log-matching"
@@ -76,7 +76,7 @@ class LogMatching(LogProperty):
         self._first: dict[tuple[int, int], HeldEntry] = {}
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; each entry put into a log is held against the first of its index and term."""
+        """Compare each added entry with the first entry seen at its index and term."""
         for held in change.placed:
             self.judged += 1
             anomaly = self._compare(held, note)
@@ -105,7 +105,7 @@ def _two_entries(first: HeldEntry, second: HeldEntry) -> Anomaly:
         f"and {second.note.node} has {to_json(second.command)}:",
         first.note,
         second.note,
-        because="An index and a term stand for one entry.",
+        because="An index and a term must identify one entry.",
     )
 
 
@@ -114,15 +114,15 @@ def _two_prefixes(first: HeldEntry, second: HeldEntry, last: Note) -> Anomaly:
     notes = dict.fromkeys((first.note, second.note, last))
     return tell(
         "two-prefixes",
-        f"{first.note.node} has the entry of index {first.index}, term {first.term}, above {_describe(mine)}; "
-        f"{second.note.node} has it above {_describe(theirs)}:",
+        f"{first.note.node} has the entry of index {first.index}, term {first.term}, after {_describe(mine)}; "
+        f"{second.note.node} has it after {_describe(theirs)}:",
         *notes,
-        because="Logs that share an entry are the same up to it.",
+        because="Logs that share an entry must be identical up to that entry.",
     )
 
 
 def _lowest_difference(left: LogPrefix | None, right: LogPrefix | None) -> tuple[LogPrefix | None, LogPrefix | None]:
-    """The entries at the lowest index where two logs differ; None for a log that has none there."""
+    """Return the entries at the lowest index at which two logs differ, with None for a missing entry."""
     lefts, rights = _entries(left), _entries(right)
     for index in sorted({*lefts, *rights}):
         mine, theirs = lefts.get(index), rights.get(index)
@@ -141,12 +141,12 @@ def _entries(prefix: LogPrefix | None) -> Mapping[int, LogPrefix]:
 
 def _describe(entry: LogPrefix | None) -> str:
     if entry is None:
-        return "a log that has nothing there"
+        return "a missing entry"
     return f"{to_json(entry.command)} of term {entry.term} at index {entry.index}"
 
 
 class _Commit(NamedTuple):
-    """An entry, the lowest term in which a node noted that it is committed, and that note."""
+    """An entry, the lowest term in which a node reported it as committed, and that note."""
 
     held: HeldEntry
     term: int
@@ -154,7 +154,7 @@ class _Commit(NamedTuple):
 
 
 class _Election(NamedTuple):
-    """The log of a leader at the moment when it began to lead."""
+    """A leader's log at the moment of its election."""
 
     term: int
     note: Note
@@ -162,11 +162,11 @@ class _Election(NamedTuple):
 
 
 class LeaderCompleteness(LogProperty):
-    """An entry that is committed in a term is in the log of every leader of a higher term, from its election on.
+    """Leader completeness: an entry committed in a term is in the log of every leader of a higher term.
 
-    The term that counts is not the entry's. `committed` says how far a node knows its log to be committed, which was the
-    case in its current term at the latest; so every leader of a higher term must have all of that. It makes no difference
-    whether the commit or the election was noted first.
+    The relevant term is that of the commit, not of the entry. A `committed` note shows that the entries were committed
+    in the node's current term at the latest, so every leader of a higher term must have them from its election on. The
+    commit and the election may be noted in either order.
     """
 
     name = "leader-completeness"
@@ -180,7 +180,6 @@ class LeaderCompleteness(LogProperty):
         self._highest_term = 0
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; commits are held against elections, and elections against commits."""
         if change.elected is not None:
             return self._elect(_Election(number(note, "term"), note, change.elected))
         return self._commit(note, change.term, change.committed) if change.term is not None else None
@@ -191,9 +190,9 @@ class LeaderCompleteness(LogProperty):
         return self._first_gap(self._commits.values(), [election])
 
     def _commit(self, note: Note, term: int, committed: Sequence[HeldEntry]) -> Anomaly | None:
-        news = [_Commit(held, term, note) for held in committed if self._is_news(held, term)]
-        self._commits.update({_key(commit.held): commit for commit in news})
-        return self._first_gap(news, self._elections) if term < self._highest_term else None
+        new_commits = [_Commit(held, term, note) for held in committed if self._is_news(held, term)]
+        self._commits.update({_key(commit.held): commit for commit in new_commits})
+        return self._first_gap(new_commits, self._elections) if term < self._highest_term else None
 
     def _is_news(self, held: HeldEntry, term: int) -> bool:
         known = self._commits.get(_key(held))
@@ -210,14 +209,13 @@ class LeaderCompleteness(LogProperty):
 
 
 class KeepsAcknowledged(LeaderCompleteness):
-    """No election loses what was acknowledged before it in a lower term, whether it was committed or not."""
+    """Checks that each leader has the entries acknowledged in lower terms before its election, committed or not."""
 
     name = "keeps-acknowledged"
     looks_at = ("acknowledged", "leads", "appended")
     settled = "acknowledged"
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in a note; elections are held against the acknowledgements before them."""
         if change.elected is not None:
             return super().examine(note, change)
         if note.kind == "acknowledged" and change.quorum is not None and change.quorum.held is not None:
@@ -227,7 +225,7 @@ class KeepsAcknowledged(LeaderCompleteness):
 
 
 def _key(held: HeldEntry) -> Any:
-    """The same for the same entry above the same log."""
+    """Return a key that identifies the entry and, if known, the log before it."""
     return held.entry if held.prefix is None else held.prefix
 
 
@@ -248,5 +246,5 @@ def _incomplete(commit: _Commit, election: _Election, settled: str) -> Anomaly:
         f"{to_json(commit.held.command)} of term {commit.held.term} is {settled} at index {index} in term {commit.term} "
         f"at the latest, and {leader}, elected in term {election.term}, {has} there:",
         *notes,
-        because=f"What is {settled} in a term is in the log of the leader of every higher term.",
+        because=f"An entry {settled} in a term must be in the log of every leader of a higher term.",
     )

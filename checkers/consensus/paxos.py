@@ -1,8 +1,8 @@
-"""Paxos, judged from what its acceptors and learners noted (Lamport, "Paxos Made Simple", section 2).
+"""Safety checkers for the notes of Paxos acceptors and learners (Lamport, "Paxos Made Simple", section 2).
 
-An acceptor notes a promise and an acceptance when they are durable. When it starts again, it notes once more what it has
-accepted and still has, then `restored` with its promise: the ballot as term and candidate (0 and null: none). So the same
-acceptance noted twice is no second one, and what a node does not note again before `restored` is lost.
+An acceptor notes a promise or an acceptance once it is durable. After a restart it notes its surviving acceptances
+again, then `restored` with its promised ballot as term and candidate (0 and null if it has none). A repeated acceptance
+therefore counts once, and an acceptance that is not repeated before `restored` is lost.
 """
 
 from __future__ import annotations
@@ -20,21 +20,20 @@ Ballot: TypeAlias = tuple[int, str]
 
 
 def ballot_of(note: Note) -> Ballot:
-    """The ballot that the note speaks of.
+    """Return the ballot of a note.
 
     Raises:
-        MalformedHistory: it is no pair of a number and a node.
+        MalformedHistory: The ballot is not a (number, node) pair.
     """
-    told = (note.fact("term"), note.fact("voted") or "") if note.kind == "restored" else note.fact("ballot")
-    match told:
+    ballot = (note.fact("term"), note.fact("voted") or "") if note.kind == "restored" else note.fact("ballot")
+    match ballot:
         case (int(count), str(node)) if not isinstance(count, bool):
             return count, node
     hint = "Note a ballot as [number, node]; ballots are compared in that order"
-    raise malformed_note(note, "ballot", "is no number with a node", hint)
+    raise malformed_note(note, "ballot", "is not a [number, node] pair", hint)
 
 
 def called(ballot: Ballot) -> str:
-    """A ballot as stories name it."""
     return f"({ballot[0]}, {ballot[1]})" if ballot[1] else f"({ballot[0]})"
 
 
@@ -44,10 +43,10 @@ class _Bound(NamedTuple):
 
 
 class PromisesKept(SafetyProperty):
-    """An acceptor accepts nothing below what it has promised, and its promises never go back, crash or no crash (P1a).
+    """Checks that an acceptor never accepts or promises below an earlier promise, even across crashes (P1a).
 
-    A promise is of the slot that it names, or else of all. An acceptance promises nothing: who has accepted at one ballot may
-    still accept at a lower one, as long as nobody has asked it for a promise.
+    A promise applies to the slot that it names, or otherwise to all slots. An acceptance is not a promise: an acceptor
+    may still accept a lower ballot unless it has promised otherwise.
     """
 
     name = "promises-kept"
@@ -58,7 +57,6 @@ class PromisesKept(SafetyProperty):
         self._accepted: set[tuple[str, int, Ballot]] = set()
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; what an acceptor does is held against what it has promised."""
         if note.kind not in {"promised", "accepted", "restored"}:
             return None
         ballot, bounds = ballot_of(note), self._bounds.setdefault(note.node, {})
@@ -86,7 +84,7 @@ class PromisesKept(SafetyProperty):
 
 
 def _slot_of(note: Note) -> int | None:
-    """Which slot the note is about; None for all."""
+    """Return the slot of a note, or None if it applies to all slots."""
     is_of_all = note.kind == "restored" or (note.kind == "promised" and len(note.facts) == 1)
     return None if is_of_all else number(note, "slot")
 
@@ -95,25 +93,25 @@ def _broken(bound: _Bound, ballot: Ballot, note: Note) -> Anomaly:
     did, kind = {
         "promised": ("promises", "promise-went-back"),
         "accepted": ("accepts at", "accepted-below-promise"),
-        "restored": ("comes back with a promise of", "promise-lost"),
+        "restored": ("restarts with a promise of", "promise-lost"),
     }[note.kind]
-    headline = f"{note.node} {did} {called(ballot)} when it had promised {called(bound.ballot)}:"
-    return tell(kind, headline, bound.note, note, because="Below what it has promised, an acceptor does nothing.")
+    headline = f"{note.node} {did} {called(ballot)} after promising {called(bound.ballot)}:"
+    return tell(kind, headline, bound.note, note, because="An acceptor must ignore ballots below its promise.")
 
 
 _Votes: TypeAlias = dict[Ballot, dict[Any, dict[str, Note]]]
-"""Who accepted what in one slot: by ballot, then by value, then by node."""
+"""The acceptances in one slot, indexed by ballot, value and node."""
 
 
 class _Cluster(SafetyProperty):
-    """What checkers share that count acceptances."""
+    """Base class of the checkers that count acceptances."""
 
     def _begin(self) -> None:
         self._votes: dict[int, _Votes] = {}
         self._seen: dict[str, None] = {}
 
     def _add(self, note: Note) -> tuple[Ballot, dict[str, Note]]:
-        """Count an acceptance; answers its ballot, and all that are like it."""
+        """Record an acceptance, and return its ballot and all acceptances of the same slot, ballot and value."""
         self._seen[note.node] = None
         votes, ballot = self._votes.setdefault(number(note, "slot"), {}), ballot_of(note)
         alike = votes.setdefault(ballot, {}).setdefault(identity(note.fact("value")), {})
@@ -129,13 +127,12 @@ class _Cluster(SafetyProperty):
 
 
 class OneValuePerBallot(_Cluster):
-    """What is accepted in a slot at one ballot is one value (B1: a ballot belongs to one proposer, which proposes once)."""
+    """Checks that only one value is accepted per slot and ballot (B1: a ballot has one proposer, which proposes once)."""
 
     name = "one-value-per-ballot"
     looks_at = ("accepted",)
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; an acceptance is held against the first one of its slot and ballot."""
         if note.kind != "accepted":
             return None
         ballot, _ = self._add(note)
@@ -145,17 +142,16 @@ class OneValuePerBallot(_Cluster):
             return None
         first = next(iter(values[0].values()))
         headline = f"In slot {number(note, 'slot')}, two values are accepted at ballot {called(ballot)}:"
-        return tell("two-values", headline, first, note, because="All that is accepted at a ballot is one value.")
+        return tell("two-values", headline, first, note, because="Only one value may be accepted at a ballot.")
 
 
 class ChosenByQuorum(_Cluster):
-    """What is decided was accepted by a majority at one ballot."""
+    """Checks that each decided value was accepted by a majority at one ballot."""
 
     name = "chosen-by-quorum"
     looks_at = ("decided", "accepted")
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; a decision is held against the acceptances so far."""
         match note.kind:
             case "accepted":
                 self._add(note)
@@ -172,8 +168,8 @@ class ChosenByQuorum(_Cluster):
             return None
         most = max(voters.values(), key=len, default={})
         headline = (
-            f"{note.node} decides {to_json(note.fact('value'))} for slot {slot}, which {len(most)} of {self._size} nodes "
-            "had accepted at one ballot, not more:"
+            f"{note.node} decides {to_json(note.fact('value'))} for slot {slot}, which only {len(most)} of {self._size} nodes "
+            "had accepted at one ballot:"
         )
         rule = "A value is chosen when a majority has accepted it at one ballot."
         return tell("no-quorum", headline, *most.values(), note, because=rule)
@@ -186,9 +182,10 @@ class _Chosen(NamedTuple):
 
 
 class ChosenStays(_Cluster):
-    """Once a value is chosen in a slot, all that is accepted there at higher ballots is that value (P2, P2a).
+    """Checks that once a value is chosen in a slot, every higher ballot accepts that value (P2, P2a).
 
-    Whatever the order in which they happen: an acceptance at a higher ballot keeps another value from being chosen below.
+    The order of events does not matter: an acceptance at a higher ballot also forbids choosing another value at a lower
+    one.
     """
 
     name = "chosen-stays"
@@ -199,7 +196,7 @@ class ChosenStays(_Cluster):
         self._chosen: dict[int, _Chosen] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; an acceptance is held against what is chosen, and may itself make something chosen."""
+        """Compare an acceptance with the chosen value, and record whether it completes a majority."""
         if note.kind != "accepted":
             return None
         slot, value = number(note, "slot"), identity(note.fact("value"))
@@ -216,7 +213,7 @@ class ChosenStays(_Cluster):
         return None
 
     def _look_above(self, slot: int, chosen: _Chosen) -> Anomaly | None:
-        """What was accepted at higher ballots before this was chosen."""
+        """Check the acceptances at higher ballots that were made before this value was chosen."""
         for ballot, values in self._votes[slot].items():
             other = next((voters for value, voters in values.items() if value != chosen.value), None)
             if ballot > chosen.ballot and other is not None:
@@ -230,5 +227,5 @@ def _overruled(slot: int, chosen: _Chosen, ballot: Ballot, note: Note) -> Anomal
         f"In slot {slot}, a majority accepts {value} at ballot {called(chosen.ballot)}, and {note.node} accepts "
         f"{to_json(note.fact('value'))} at the higher ballot {called(ballot)}:"
     )
-    rule = "Once a value is chosen, every higher ballot has that value."
+    rule = "Once a value is chosen, every higher ballot must have that value."
     return tell("chosen-overruled", headline, *chosen.notes, note, because=rule)

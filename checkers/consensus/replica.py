@@ -1,4 +1,4 @@
-"""One node, as far as its own notes tell: its log, its term, and whom it goes by."""
+"""The log, term and configuration of one node, reconstructed from its notes."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ NOTHING: Final = range(0)
 
 
 class NotedReplica:
-    """One node: its log, and its current term as far as this incarnation has noted it.
+    """The state of one node, reconstructed from its notes.
 
     Attributes:
-        log: the known entries by index, those that a snapshot stands for included.
-        unknown: indices of entries that are there, and of which nobody knows what they are (those in `log` excepted).
-        snapshot_index: up to which a snapshot stands for the log; 0 when there is none.
-        is_silent: whether it has said nothing since it crashed: down, or started and not heard of yet.
-        term: its current term; None where this incarnation has not said.
-        leads: its own `leads`, from then until it notes a higher term, or its incarnation ends.
-        configurations: whom it goes by.
+        log: The known entries by index, including those covered by a snapshot.
+        unknown: Indices that are occupied; those missing from `log` have unknown contents.
+        snapshot_index: The last index that its snapshot covers, or 0.
+        is_silent: Whether it has noted nothing since its crash, because it is down or has just restarted.
+        term: Its current term, or None if this incarnation has not reported one.
+        leads: Its `leads` note, until it notes a higher term or its incarnation ends.
+        configurations: The configurations in force at the node.
     """
 
     def __init__(self, prefixes: Prefixes) -> None:
@@ -41,25 +41,25 @@ class NotedReplica:
 
     @property
     def last_index(self) -> int:
-        """The last index of its log, 0 when that is empty."""
+        """The last index of the log, or 0 if it is empty."""
         known = self._held[-1].index if self._held else 0
         return max(known, self.unknown.stop - 1) if self.unknown else known
 
     def may_hold(self, index: int, term: int) -> bool:
-        """Whether nothing rules out that the entry of this term is at this index of its disk."""
+        """Return whether the disk might have an entry of this term at this index."""
         held = self.log.get(index)
         if held is not None:
             return held.term == term
         return index in self.unknown or (self.is_silent and index > self.last_index)
 
     def at_present(self) -> KnownLog:
-        """Its log as it is now."""
+        """Return a copy of the current log."""
         return KnownLog(dict(self.log), self.unknown, self.last_index + 1 if self.is_silent else None)
 
-    # --- what its notes say
+    # --- note handlers
 
     def append(self, note: Note) -> LogChange:
-        """Put the entry of an `appended` note in its place, and nothing else: whoever deletes what is above, notes it."""
+        """Store the entry of an `appended` note. Later entries stay, because a node notes truncation separately."""
         index, term, command = number(note, "index"), number(note, "term"), note.facts[2]
         there = self.log.get(index)
         if there is not None and there.term == term and is_same(there.command, command):
@@ -76,7 +76,7 @@ class NotedReplica:
         return LogChange(placed=tuple(placed), lost=(there,), lost_from=index)
 
     def truncate(self, first: int) -> LogChange:
-        """Take away everything from this index on."""
+        """Remove all entries from index `first` on."""
         had = self.last_index
         self.unknown = range(self.unknown.start, max(self.unknown.start, min(self.unknown.stop, first)))
         lost = self._take(first)
@@ -85,7 +85,7 @@ class NotedReplica:
         return LogChange(lost=tuple(lost), lost_from=first) if lost or had >= first else UNCHANGED
 
     def commit(self, last: int) -> LogChange:
-        """Take in that everything up to this index is committed."""
+        """Mark all entries up to index `last` as committed."""
         if last <= self._committed:
             return UNCHANGED
         begin, end = bisect_right(self._indices, self._committed), bisect_right(self._indices, last)
@@ -94,15 +94,15 @@ class NotedReplica:
         return LogChange((), (), None, tuple(self._held[begin:end]), self.term) if begin < end else UNCHANGED
 
     def compact(self, index: int) -> LogChange:
-        """Take in that a snapshot stands for the log up to this index; what nobody had noted there is there, too."""
+        """Record a snapshot up to `index`. Entries in that range that were never noted exist but are unknown."""
         self._stand_up_to(index)
         self._fill(index)
         return UNCHANGED
 
     def install(self, note: Note) -> LogChange:
-        """Take in a snapshot from elsewhere: the log goes on above its last entry, or, where it has another one, is gone.
+        """Record a received snapshot. Later entries stay if the log has the snapshot's last entry, and are lost otherwise.
 
-        Where nobody knows which entry it has there, nobody knows what is above it either.
+        If the entry at that index is unknown, the later entries become unknown too.
         """
         index, term = number(note, "index"), number(note, "term")
         there, had, was_unknown = self.log.get(index), self.last_index, index in self.unknown
@@ -120,9 +120,9 @@ class NotedReplica:
         return LogChange(lost=tuple(lost), lost_from=lost_from)
 
     def restore(self, last_index: int, snapshot_index: int = 0) -> LogChange:
-        """Keep everything up to this index; what is missing below it is unknown.
+        """Keep the entries up to `last_index`, and mark missing ones as unknown.
 
-        So is what a snapshot stands for that nobody has noted: it may have come from elsewhere.
+        Entries covered by a snapshot that was never noted are unknown too, because it may have come from another node.
         """
         last = max(last_index, snapshot_index)
         change = self.truncate(last + 1)
@@ -136,7 +136,7 @@ class NotedReplica:
         return change
 
     def enter(self, term: int) -> None:
-        """Take in its current term; in a term that went back, everything is said anew."""
+        """Set the current term. If the term decreases, the commit index is reset so that commits are reported again."""
         if self.term is not None and term < self.term:
             self._committed = 0
         if self.leads is not None and term > number(self.leads, "term"):
@@ -144,31 +144,30 @@ class NotedReplica:
         self.term = term
 
     def lead(self, note: Note) -> LogChange:
-        """Take in that it leads."""
         self.enter(number(note, "term"))
         self.leads = note
         return LogChange(elected=self.at_present())
 
     def start(self) -> None:
-        """Forget what an incarnation knows, and not what is on the disk."""
+        """Reset the volatile state, and keep the disk."""
         self.term, self.leads, self._committed = None, None, 0
 
-    # --- its log
+    # --- log storage
 
     def _stand_up_to(self, index: int) -> None:
         self.snapshot_index = max(self.snapshot_index, index)
         self.configurations.settle(index)
 
     def _fill(self, last: int) -> None:
-        """Something is there up to this index."""
+        """Extend the log with unknown entries up to index `last`."""
         had = self.last_index
         if had < last:
             self.unknown = range(self.unknown.start if self.unknown else had + 1, last + 1)
 
     def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[HeldEntry]:
-        """Hold this prefix, or (None) something unknown up to an index, and nothing else; answers what was lost.
+        """Replace the log with `prefix` (or, if None, with unknown entries up to `last`), and return the lost entries.
 
-        The entry that was at that index is lost for certain: the new one there has another term.
+        The old entry at `last` is always lost, because the new one has a different term.
         """
         fresh: list[LogPrefix] = []
         self.unknown = NOTHING if prefix else range(1, last + 1)

@@ -1,15 +1,15 @@
-"""What the logs of all nodes hold, as far as their own notes tell.
+"""Reconstruction of all nodes' logs from their notes.
 
-What notes mean:
+The notes are interpreted as follows:
 
-- `appended`, `truncated`, `compacted`, `installed`, `term` and `voted` are noted when they are durable, that is, after the
-  sync;
-- what a snapshot stands for is still held: `compacted` takes nothing from a node. `installed` puts the prefix of an entry
-  there that some node is known to have held; where nobody is, or several prefixes are told, what stands there is unknown;
-- `restored` is the first note of a node that starts with something on its disk. Entries beyond its last index are lost;
-  entries up to it that nobody noted (the crash came between sync and note) are there, and nobody knows what they are;
-- a node that notes anything else first after a start came back with nothing;
-- a node that is down, or has started and said nothing yet, still holds what it held.
+- `appended`, `truncated`, `compacted`, `installed`, `term` and `voted` are noted after the sync that makes them
+  durable.
+- Entries covered by a snapshot still count as held, so `compacted` removes nothing. `installed` gives the node the
+  prefix that ends at the snapshot's last entry. That prefix is unknown unless the trace shows exactly one such prefix.
+- `restored` is the first note of a node that starts with data on its disk. Entries after its last index are lost.
+  Earlier entries that were never noted (a crash between sync and note) exist but are unknown.
+- A node whose first note after a start is not `restored` has an empty disk.
+- A node that is down, or has restarted and noted nothing yet, still holds its previous entries.
 
 Log indices start at 1.
 """
@@ -31,10 +31,9 @@ from .replica import NotedReplica
 
 
 class Replicas:
-    """All nodes of a trace; `observe` every note, and ask about any node at any moment.
+    """The state of all nodes in a trace, updated by passing each note to `observe`.
 
-    Where no node has noted which members it goes by, they are the nodes that were named at first; where none were, all
-    that have noted anything.
+    If a node has noted no configuration, its members are `nodes` or, if that is empty, all nodes seen so far.
     """
 
     def __init__(self, nodes: Sequence[str] = ()) -> None:
@@ -50,12 +49,12 @@ class Replicas:
         return found
 
     def in_force(self, node: str) -> Sequence[Members]:
-        """What a node goes by: the last configuration known to be committed, if it has told, to the current one."""
+        """Return a node's configurations, from the last one known to be committed to the current one."""
         founders = self._founders or Members(0, tuple(self._replicas))
         return self[node].configurations.in_force() or (founders,)
 
     def observe(self, note: Note) -> LogChange:
-        """Take in a note; answers what it did to the log of its node."""
+        """Process a note, and return its effect on the node's log."""
         change = self._take_in(note)
         if change.lost_from is not None or note.kind in SETTLING:
             change = self._with_all_logs(note, change)
@@ -65,16 +64,16 @@ class Replicas:
 
     def _take_in(self, note: Note) -> LogChange:
         replica = self._replicas.get(note.node) or self[note.node]
-        take_in = CHANGES.get(note.kind)
-        if not replica.is_silent and take_in is not None:
-            return take_in(replica, note)
+        handler = CHANGES.get(note.kind)
+        if not replica.is_silent and handler is not None:
+            return handler(replica, note)
         if note.kind in LIFECYCLE:
             replica.is_silent = replica.is_silent or note.kind == "crash" or bool(replica.last_index)
             replica.start()
         if not replica.is_silent or note.kind in LIFECYCLE or note.kind in TRANSPORT:
             return UNCHANGED
         settled = _settle(replica, note)
-        change = UNCHANGED if take_in is None else take_in(replica, note)
+        change = UNCHANGED if handler is None else handler(replica, note)
         return replace(change, lost=settled.lost, lost_from=settled.lost_from)
 
     def _with_all_logs(self, note: Note, change: LogChange) -> LogChange:
@@ -105,18 +104,18 @@ class Replicas:
 
 
 COUNTED: Final = frozenset({"acknowledged", "committed"})
-"""The notes about an entry that a majority is to hold."""
+"""The kinds of note that require a majority to hold an entry."""
 
 SETTLING: Final = frozenset({"committed", "compacted", "installed", "restored", "configured"})
-"""The notes by which a configuration may come to be known as committed."""
+"""The kinds of note that can show a configuration to be committed."""
 
 
 def _settle(replica: NotedReplica, note: Note) -> LogChange:
-    """The first word of a node after its crash says what it came back with."""
+    """Process a node's first note after a crash, which shows what survived on its disk."""
     replica.is_silent = False
     is_restored = note.kind == "restored"
-    kept = (number(note, "last_index"), number(note, "snapshot_index")) if is_restored else (0, 0)
-    return replace(replica.restore(*kept), lost_from=max(kept) + 1)
+    survived = (number(note, "last_index"), number(note, "snapshot_index")) if is_restored else (0, 0)
+    return replace(replica.restore(*survived), lost_from=max(survived) + 1)
 
 
 def _term(replica: NotedReplica, note: Note) -> LogChange:
@@ -146,17 +145,17 @@ CHANGES: Final[Mapping[str, Callable[[NotedReplica, Note], LogChange]]] = {
     "committed": lambda replica, note: replica.commit(number(note, "index")),
     "compacted": lambda replica, note: replica.compact(number(note, "index")),
 }
-"""How each kind of note changes what is known of its node."""
+"""The handler for each kind of note."""
 
 
 class _Latest:
-    """The checkers of a run look at its trace one after the other, so one trace is enough to remember."""
+    """A one-entry cache of a trace's log changes, which suffices because checkers run one after another."""
 
     def __init__(self) -> None:
         self._of: tuple[Trace, Sequence[LogChange]] = (Trace(), ())
 
     def __call__(self, trace: Trace) -> Sequence[LogChange]:
-        """The change that each note of the trace made."""
+        """Return the log change of each note in the trace."""
         known, changes = self._of
         if known is not trace:
             observe = Replicas(trace.nodes).observe
@@ -169,17 +168,16 @@ changes_of = _Latest()
 
 
 class LogProperty(SafetyProperty):
-    """A property of which a note tells no more than what it changed in the log of its node."""
+    """Base class of safety properties that are checked on log changes."""
 
     def _begin(self) -> None:
         self._replicas = Replicas(self.nodes)
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note, and what it did to the log of its node."""
         return self.examine(note, self._replicas.observe(note))
 
     def watch(self, trace: Trace) -> Anomaly | None:
-        """Judge every change of a trace; answers the first violation."""
+        """Check every log change in a trace, and return the first violation."""
         examine = self.examine
         for note, change in zip(trace, changes_of(trace), strict=True):
             anomaly = examine(note, change)
@@ -189,4 +187,4 @@ class LogProperty(SafetyProperty):
 
     @abstractmethod
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
-        """Take in the next note, and what it did; answers the violation that it completes."""
+        """Process the next note and its log change, and return the violation that it completes, if any."""

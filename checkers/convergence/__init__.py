@@ -1,1 +1,1 @@
-"""Did replicas come together? Judged from what clients added, removed and read, or from what replicas noted."""
+"""Checkers for eventual consistency and convergence, based on client histories or on replica traces."""

@@ -1,12 +1,12 @@
-"""In the end: final reads agree (`Convergent`) and show every acknowledged update (`Lossless`).
+"""Checkers for final reads: they agree (`Convergent`) and reflect every acknowledged update (`Lossless`).
 
-Both are judged once the history has declared that the system had fallen quiet and the declaration holds.
+Both apply only if the history declares quiescence and the declaration holds.
 
-Of an element that was added and removed, only what every replicated set agrees about is owed. An update *covers* another
-when it began after that had been acknowledged at the same place: whatever the semantics (add wins, remove wins, last
-writer wins), it knew of it. A remove also covers the only add of an element that was shown at its place before. So an
-acknowledged add must show when it covers every remove of its element, an acknowledged remove when it covers every add.
-What remains is contested: replicas have to agree about it, and no more.
+For an element that was both added and removed, only what all replicated set semantics (add-wins, remove-wins,
+last-writer-wins) agree on is required. An update *covers* another if it was invoked after the other was acknowledged at
+the same replica, and so must have observed it. A remove also covers an element's only add if an earlier read at its
+replica returned the element. An acknowledged add must be visible if it covers every remove of its element, and an
+acknowledged remove if it covers every add. All other elements are *contested*: replicas only have to agree on them.
 """
 
 from __future__ import annotations
@@ -24,16 +24,15 @@ from .judging import OfCollections
 
 
 class Convergent(OfCollections):
-    """All final reads of a collection show the same elements, each as often; the order may differ. O(size of the reads)."""
+    """Checks that all final reads of a collection return the same multiset. O(total size of the reads)."""
 
     name = "convergent"
     subjects = 2
 
     def look(self, record: Record) -> Objection:
-        """What there is to say against it."""
-        restless = record.restless()
-        if restless:
-            return restless
+        reason = record.restless()
+        if reason:
+            return reason
         pairs = [pair for reads in record.finals.values() for pair in pairwise(reads)]
         for one, other in pairs:
             if not one.shows_the_same(other):
@@ -49,10 +48,10 @@ class Convergent(OfCollections):
                 for value, element in zip(here.elements, here.identities, strict=True)
                 if mine[element] > theirs[element]
             ]
-            return f"Shown more often by {here}: {some(more)}" if more else ""
+            return f"Returned more often by {here}: {some(more)}" if more else ""
 
         lines = (
-            "The system was quiet when these two final reads began, and they differ",
+            "These two final reads differ although the system was quiescent",
             only(one, other),
             only(other, one),
         )
@@ -64,9 +63,9 @@ class Convergent(OfCollections):
 
 
 class Owed(NamedTuple):
-    """An acknowledged update that has to show in every final read of its collection.
+    """An acknowledged update that every final read of its collection must reflect.
 
-    `because`: the updates of the same element that it covers, and what shows that it does.
+    `because` holds the updates of the same element that it covers, and any read that proves this.
     """
 
     update: Operation
@@ -75,46 +74,47 @@ class Owed(NamedTuple):
 
 
 class Lossless(OfCollections):
-    """Every acknowledged update shows in every final read of its collection. O(updates + size of the reads)."""
+    """Checks that every final read reflects every acknowledged update. O(updates + total size of the reads)."""
 
     name = "lossless"
 
     def look(self, record: Record) -> Objection:
-        """What there is to say against it."""
-        restless = record.restless()
-        if restless:
-            return restless
+        reason = record.restless()
+        if reason:
+            return reason
         if not record.final_reads:
-            return "no final read was answered"
-        for owed in owed_updates(record):
-            update, finals = owed.update, record.finals.get(identity(owed.update.key), [])
+            return "no final read succeeded"
+        for required in owed_updates(record):
+            update, finals = required.update, record.finals.get(identity(required.update.key), [])
             if not finals:
-                return f"no final read shows the collection of {update}"
+                return f"no final read covers the collection of {update}"
             element = identity(update.argument)
-            without = next((read for read in finals if (element in read.shown) is not owed.is_add), None)
+            without = next((read for read in finals if (element in read.shown) is not required.is_add), None)
             if without is not None:
-                return self._lost(owed, without, [read for read in finals if (element in read.shown) is owed.is_add])
+                return self._lost(
+                    required, without, [read for read in finals if (element in read.shown) is required.is_add]
+                )
         return record.unread() or None
 
     @staticmethod
-    def _lost(owed: Owed, without: Readout, others: Sequence[Readout]) -> Anomaly:
-        update, element = owed.update, to_json(owed.update.argument)
-        does, does_not = ("does", "does not show") if owed.is_add else ("does not", "shows")
-        nobody = f"No final read shows {element}" if owed.is_add else f"Every final read shows {element}"
+    def _lost(required: Owed, without: Readout, others: Sequence[Readout]) -> Anomaly:
+        update, element = required.update, to_json(required.update.argument)
+        does, does_not = ("does", "does not contain") if required.is_add else ("does not", "contains")
+        summary = f"No final read contains {element}" if required.is_add else f"Every final read contains {element}"
         return Anomaly(
             kind="missing-update",
             story=(
-                *(f"{each} was over at event {each.completion}" for each in owed.because),
+                *(f"{each} completed at event {each.completion}" for each in required.because),
                 f"{update} was acknowledged at event {update.completion}",
                 f"{without.sentence()} is final and {does_not} {element}",
-                f"{others[0].sentence()} is final and {does}" if others else nobody,
+                f"{others[0].sentence()} is final and {does}" if others else summary,
             ),
-            operations=(update, *owed.because, without.operation, *(read.operation for read in others[:1])),
+            operations=(update, *required.because, without.operation, *(read.operation for read in others[:1])),
         )
 
 
 def owed_updates(record: Record) -> Iterator[Owed]:
-    """The acknowledged updates that every final read of their collection has to show; see above."""
+    """Yield the acknowledged updates that every final read of their collection must reflect."""
     initial = {identity(element) for element in record.initial}
     for add in record.adds:
         removals = record.removals.get(element_of(add), [])
@@ -134,7 +134,7 @@ def owed_updates(record: Record) -> Iterator[Owed]:
 
 
 def _readers(record: Record) -> dict[tuple[Hashable, Hashable, Hashable], Operation]:
-    """By collection, place and element that somebody tried to remove: the first read that showed it to end."""
+    """Return the first read to complete that returned each removed element, by (collection, replica, element)."""
     removed: dict[Hashable, set[Hashable]] = {}
     for key, element in record.removals:
         removed.setdefault(key, set()).add(element)
@@ -147,11 +147,11 @@ def _readers(record: Record) -> dict[tuple[Hashable, Hashable, Hashable], Operat
 
 
 def _covers(later: Operation, earlier: Operation) -> bool:
-    """Whether the later update knew of the earlier one, whatever replicas do."""
+    """Return whether `later` must have observed `earlier` under any replication semantics."""
     return earlier.outcome is Kind.OK and earlier.precedes(later) and place_of(earlier) == place_of(later)
 
 
 def contested(record: Record) -> int:
-    """How many elements were added and removed such that replicas may keep or drop them, as long as they agree."""
-    owed = {element_of(each.update) for each in owed_updates(record)}
-    return sum(element in record.removals and element not in owed for element in record.attempts)
+    """Count the added and removed elements that replicas may keep or drop, as long as they agree."""
+    required = {element_of(each.update) for each in owed_updates(record)}
+    return sum(element in record.removals and element not in required for element in record.attempts)

@@ -1,7 +1,6 @@
-"""What reads show: nothing that nobody added, nothing more often than it was, and at one place all that was added there.
+"""Checkers for every read of a collection: no phantom elements, no duplicates, and no elements lost at a replica.
 
-Judged from every read, at any time. All take O(size of the reads), and what does not change from one read of a place to
-the next costs a difference of sets and no more.
+They take O(total size of the reads). Elements that are unchanged between reads cost only a set difference.
 """
 
 from __future__ import annotations
@@ -19,13 +18,12 @@ from .judging import OfCollections
 
 
 class PhantomFree(OfCollections):
-    """Every element that is read was added: its add began before the read ended, and did not fail."""
+    """Checks that every element read has an add that did not fail and was invoked before the read completed."""
 
     name = "phantom-free"
     subjects = 2
 
     def look(self, record: Record) -> Objection:
-        """What there is to say against it."""
         initial = frozenset(identity(element) for element in record.initial)
         explained: dict[Hashable, set[Hashable]] = {}
         for read in sorted(record.reads, key=lambda each: each.operation.ended or 0):
@@ -42,25 +40,24 @@ class PhantomFree(OfCollections):
 
     @staticmethod
     def _phantom(read: Readout, element: Value, tried: Sequence[Operation]) -> Anomaly:
-        nobody = "Nobody added it, or all who did were told that they failed"
+        never_added = "It was never added, or every add of it failed"
         return Anomaly(
             kind="phantom",
             story=(
-                f"{read.sentence()} shows {to_json(element)}",
-                f"{tried[0]} began only after it" if tried else nobody,
+                f"{read.sentence()} contains {to_json(element)}",
+                f"{tried[0]} was invoked only after the read completed" if tried else never_added,
             ),
             operations=(read.operation, *tried[:1]),
         )
 
 
 class DuplicateFree(OfCollections):
-    """No read shows an element more often than it was added (adds that failed do not count)."""
+    """Checks that no read returns an element more often than it was added. Failed adds do not count."""
 
     name = "duplicate-free"
     subjects = 2
 
     def look(self, record: Record) -> Objection:
-        """What there is to say against it."""
         initial = [identity(element) for element in record.initial]
         for read in record.reads:
             if len(read.shown) == len(read.elements):
@@ -76,28 +73,28 @@ class DuplicateFree(OfCollections):
         return Anomaly(
             kind="duplicate",
             story=(
-                f"{to_json(read.value_of(element))} was added {often(len(tried))} before the read ended"
+                f"{to_json(read.value_of(element))} was added {often(len(tried))} before the read completed"
                 + "".join(f": {add}" for add in tried[:1]),
-                f"{read.sentence()} shows it {often(shown)}",
+                f"{read.sentence()} contains it {often(shown)}",
             ),
             operations=(read.operation, *tried),
         )
 
 
 def begun(updates: Sequence[Operation], read: Readout) -> list[Operation]:
-    """Those updates that began before the read ended."""
+    """Return the updates that were invoked before the read completed."""
     ended = read.operation.ended
     return [update for update in updates if ended is not None and update.began < ended]
 
 
 @dataclass(frozen=True, kw_only=True)
 class Retained(OfCollections):
-    """An element that a place acknowledged, and that nobody tried to remove, shows in every later read there.
+    """Checks that an element acknowledged by a replica, and never removed, is in every later read at that replica.
 
-    A place is the node that answered; where none is named, a session is a place. O(adds times reads of a place).
+    If operations name no node, each session counts as a replica. O(adds times reads per replica).
 
     Attributes:
-        own: whether only reads of the session count that added the element: its users see what they did.
+        own: Whether to check only reads of the session that added the element (read-your-writes).
     """
 
     own: bool = False
@@ -106,18 +103,17 @@ class Retained(OfCollections):
     subjects: ClassVar[int] = 2
 
     def look(self, record: Record) -> Objection:
-        """What there is to say against it."""
-        kept = (add for add in record.adds if add.outcome is Kind.OK and element_of(add) not in record.removals)
-        added = grouped(kept, lambda add: (identity(add.key), place_of(add)))
-        judged = 0
+        retained = (add for add in record.adds if add.outcome is Kind.OK and element_of(add) not in record.removals)
+        added = grouped(retained, lambda add: (identity(add.key), place_of(add)))
+        checked = 0
         for key, place, reads in record.by_place():
             for add in added.get((key, place), ()):
                 for read in reads:
                     if add.precedes(read.operation) and (not self.own or add.session == read.operation.session):
-                        judged += 1
+                        checked += 1
                         if identity(add.argument) not in read.shown:
                             return self._gone(add, read)
-        return None if judged else "nobody read where something had been added"
+        return None if checked else "no read followed an add at the same replica"
 
     @staticmethod
     def _gone(add: Operation, read: Readout) -> Anomaly:
@@ -125,7 +121,7 @@ class Retained(OfCollections):
             kind="not-retained",
             story=(
                 f"{add} was acknowledged{f' by {add.node}' if add.node else ''} at event {add.completion}",
-                f"{read.sentence()} began after that and does not show {to_json(add.argument)}",
+                f"{read.sentence()} was invoked after that and does not contain {to_json(add.argument)}",
             ),
             operations=(add, read.operation),
         )

@@ -1,10 +1,10 @@
-"""A replicated collection as clients saw it: what they added and removed, what they read, and when it fell quiet.
+"""The client history of a replicated collection: its adds, removes, reads and phases.
 
-A collection is anything that elements are put into and that reads show whole: a set, a broadcast, a chat. A history
-declares its phases by events of the process "phases": `heal`, `quiet`, `final`. Reads that begin after `final` are final.
+A collection is any object whose reads return all of its elements, such as a set, a broadcast or a chat. The history
+declares the phases `heal`, `quiet` and `final` as events of the process "phases". Reads invoked after `final` are
+final.
 
-A *place* is where a client looked: the node, where the history names it. A session without one is a place of its own; it
-is taken to stay with one replica.
+An operation's replica is the node that the history names. A session without a node is assumed to stay with one replica.
 """
 
 from __future__ import annotations
@@ -22,19 +22,19 @@ from .quiescence import Quiescence
 
 
 def place_of(operation: Operation) -> Hashable:
-    """Where a client looked: the node, or its session where no node is named."""
+    """Return the replica of an operation: its node, or its session if no node is named."""
     return operation.node if operation.node is not None else (operation.session,)
 
 
 class Readout:
-    """A read that was answered.
+    """A successful read of a collection.
 
     Attributes:
-        operation: the read.
-        key: the collection that was read.
-        elements: what it showed, in its order.
-        identities: the same as keys of dicts.
-        shown: which elements it showed.
+        operation: The read operation.
+        key: The collection that was read.
+        elements: The returned elements, in order.
+        identities: The elements as hashable keys.
+        shown: The set of those keys.
     """
 
     __slots__ = ("elements", "identities", "key", "operation", "shown")
@@ -50,11 +50,11 @@ class Readout:
 
     @property
     def counts(self) -> Counter[Hashable]:
-        """How often it showed each element."""
+        """The multiplicity of each returned element."""
         return Counter(self.identities)
 
     def shows_the_same(self, other: Readout) -> bool:
-        """Whether the other shows the same elements, each as often."""
+        """Return whether both reads returned the same multiset."""
         if self.elements is other.elements:
             return True
         sizes = (len(self.elements), len(self.shown)), (len(other.elements), len(other.shown))
@@ -62,7 +62,7 @@ class Readout:
         return self.shown == other.shown if once else self.counts == other.counts
 
     def value_of(self, element: Hashable) -> Value:
-        """The element as it was shown."""
+        """Return the original value of a hashable element key."""
         return next(value for value in self.elements if identity(value) == element)
 
     def __str__(self) -> str:
@@ -70,13 +70,13 @@ class Readout:
         return f"the read of process {self.operation.process}{where} (event {self.operation.invocation})"
 
     def sentence(self) -> str:
-        """The same at the beginning of a sentence."""
-        told = str(self)
-        return told[0].upper() + told[1:]
+        """Return `str(self)` with a capital first letter."""
+        text = str(self)
+        return text[0].upper() + text[1:]
 
 
 class Record:
-    """The updates and reads of a history, and how its phases were declared."""
+    """The updates, reads and declared phases of a collection history."""
 
     def __init__(self, history: History, *, adds: Collection[str], removes: Collection[str], read: str) -> None:
         self.history = history
@@ -89,23 +89,23 @@ class Record:
 
     @property
     def initial(self) -> tuple[Value, ...]:
-        """What every collection holds at first."""
+        """The initial elements of every collection."""
         initial = self.history.header.initial
         return initial if isinstance(initial, tuple) else ()
 
-    # --- what may have taken effect
+    # --- updates that may have taken effect
 
     @cached_property
     def attempts(self) -> dict[tuple[Hashable, Hashable], list[Operation]]:
-        """By collection and element, the adds that may have taken effect, in the order in which they began."""
+        """The adds that did not fail, by (collection, element), in invocation order."""
         return _by_element(self.adds)
 
     @cached_property
     def removals(self) -> dict[tuple[Hashable, Hashable], list[Operation]]:
-        """Likewise the removes."""
+        """The removes that did not fail, by (collection, element), in invocation order."""
         return _by_element(self.removes)
 
-    # --- reads by collection, and by place
+    # --- reads by collection and by replica
 
     @cached_property
     def finals(self) -> dict[Hashable, list[Readout]]:
@@ -113,7 +113,7 @@ class Record:
         return grouped(self.final_reads, lambda read: read.key)
 
     def by_place(self) -> Iterator[tuple[Hashable, Hashable, list[Readout]]]:
-        """Each collection at each place with its reads, in the order in which they ended."""
+        """Yield (collection, replica, reads), with the reads in completion order."""
         in_order = sorted(self.reads, key=lambda read: read.operation.ended or 0)
         for (key, place), reads in grouped(in_order, lambda read: (read.key, place_of(read.operation))).items():
             yield key, place, reads
@@ -121,18 +121,18 @@ class Record:
     # --- quiescence
 
     def restless(self) -> str:
-        """Why the collection need not have converged when final reads began; "" when it had to."""
+        """Return why the system was not quiescent during the final reads, or "" if it was."""
         return self._quiescence.restless((*self.adds, *self.removes))
 
     def unread(self) -> str:
-        """Which replica's end nobody knows; "" if none."""
+        """Return why some replica's final state is unknown, or "" if all are known."""
         return self._quiescence.unread(self._asked, (*self.adds, *self.removes))
 
 
 def _answered(asked: Sequence[Operation], history: History) -> list[Readout]:
-    """The reads that were answered; those with the same answer share what is worked out about it."""
+    """Return the successful reads. Reads with equal results share their derived sets."""
     found: list[Readout] = []
-    alike: dict[int, Readout] = {}  # by the object: a history keeps one for all values that are the same
+    alike: dict[int, Readout] = {}  # keyed by id(), because a history interns equal values
     for operation in asked:
         if operation.outcome is Kind.OK:
             elements = elements_of(operation, history)
@@ -147,10 +147,10 @@ def _by_element(updates: Sequence[Operation]) -> dict[tuple[Hashable, Hashable],
 
 
 def elements_of(read: Operation, history: History) -> tuple[Value, ...]:
-    """What an answered read showed; null is an empty collection.
+    """Return the elements of a successful read. Null is the empty collection.
 
     Raises:
-        MalformedHistory: it is no array.
+        MalformedHistory: The result is not an array.
     """
     match read.result:
         case None:
@@ -158,20 +158,20 @@ def elements_of(read: Operation, history: History) -> tuple[Value, ...]:
         case tuple(elements):
             return elements
     raise MalformedHistory(
-        f"{read} does not show a collection",
+        f"{read} did not return a collection",
         field="value",
-        hint="A read of a collection answers with an array of its elements",
+        hint="A read of a collection must return an array of its elements",
         **history.where(read.completion if read.completion is not None else read.invocation),
     )
 
 
 def some(elements: Sequence[Value]) -> str:
-    """At most three different elements, in the order in which they are shown."""
+    """Format up to three distinct elements, in order."""
     different = list({identity(element): element for element in elements}.values())
     more = f" and {len(different) - 3} more" if len(different) > 3 else ""
     return ", ".join(to_json(element) for element in different[:3]) + more
 
 
 def often(count: int) -> str:
-    """`never`, `once`, `twice`, `3 times`."""
+    """Format a count as "never", "once", "twice" or "3 times"."""
     return {0: "never", 1: "once", 2: "twice"}.get(count, f"{count} times")

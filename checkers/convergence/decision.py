@@ -1,4 +1,4 @@
-"""The models of convergence that a history alone can decide: eventual visibility, and what refutes the strong one with it."""
+"""Entry point for the convergence models: eventual visibility and strong convergence."""
 
 from __future__ import annotations
 
@@ -24,27 +24,27 @@ ADDS: Final = ("add", "broadcast")
 REMOVES: Final = ("remove",)
 READ: Final = "read"
 IN_THE_END: Final[tuple[type[OfCollections], ...]] = (Lossless, Convergent)
-_METHOD: Final = "final reads after quiescence, and every read against the adds"
+_METHOD: Final = "final reads after quiescence, and every read checked against the adds"
 EVER: Final[tuple[type[OfCollections], ...]] = (DuplicateFree, PhantomFree)
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
-    """The verdict on each of these models: `eventual.visibility`, `eventual.strong`.
+    """Return the verdict for each model in `ids`: `eventual.visibility` or `eventual.strong`.
 
-    Eventual visibility of a collection: in the declared and checked quiescence every acknowledged update shows in every
-    final read, these agree, and no read shows what nobody added or more than was added. Of a register: final reads agree
-    about a value that was written, where any write was acknowledged. Strong convergence is refuted with
-    it; to uphold it takes the states of replicas, which a history does not tell.
+    A collection has eventual visibility if, after quiescence, the final reads agree and reflect every acknowledged
+    update, and no read returns a phantom or duplicate element. A register has it if the final reads agree, and return a
+    written value if any write was acknowledged. A violation also refutes strong convergence. Upholding strong
+    convergence requires replica states, which a history does not contain.
 
     Raises:
-        MalformedHistory: the history cannot be paired.
+        MalformedHistory: The events cannot be paired.
     """
     visibility = _visibility(history, outside)
     return {name: visibility if name == "eventual.visibility" else _strong(visibility) for name in ids}
 
 
 def _visibility(history: History, outside: Outside) -> Verdict:
-    about: dict[str, Any] = {
+    metadata: dict[str, Any] = {
         "checker": "convergence",
         "consistency": "eventual.visibility",
         "operations": len(history.pairing),
@@ -52,22 +52,24 @@ def _visibility(history: History, outside: Outside) -> Verdict:
     }
     if outside == "nothing" and (found := converged(history, adds=ADDS, read=READ)) is not None:
         evidence = {**found.counts, **found.times.evidence()}
-        return Upheld(**about, method=_METHOD, evidence=evidence, witness=_ending(found.shown))
+        return Upheld(**metadata, method=_METHOD, evidence=evidence, witness=_ending(found.shown))
     actions = {operation.action for operation in history.operations}
     if outside == "anything":
-        excerpt = "not applicable: an excerpt does not show whether the system was quiet, nor all updates"
-        return Undecided(excerpt, **about)
+        excerpt = "not applicable: an excerpt may lack updates and does not establish quiescence"
+        return Undecided(excerpt, **metadata)
     if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_odd, history.operations)):
-        return _of_collections(history, outside, about)
+        return _of_collections(history, outside, metadata)
     if actions <= {*WRITES, *READS}:
-        return _of_registers(history, outside, about)
-    stranger = next(each for each in history.operations if each.action not in {READ, *ADDS, *REMOVES} or _is_odd(each))
-    return Undecided(f"not applicable: {stranger} belongs neither to a collection nor to a register", **about)
+        return _of_registers(history, outside, metadata)
+    unsupported = next(
+        each for each in history.operations if each.action not in {READ, *ADDS, *REMOVES} or _is_odd(each)
+    )
+    return Undecided(f"not applicable: {unsupported} is neither a collection nor a register operation", **metadata)
 
 
-def _of_collections(history: History, outside: Outside, about: dict[str, Any]) -> Verdict:
+def _of_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
     record = Record(history, adds=ADDS, removes=REMOVES, read=READ)
-    about |= {
+    metadata |= {
         "method": _METHOD,
         "evidence": {**counts(record), **({"contested": contested(record)} if record.removes else {})},
         "notes": (*history.remarks, *_assumed(record, outside)),
@@ -78,52 +80,52 @@ def _of_collections(history: History, outside: Outside, about: dict[str, Any]) -
             continue
         found = checker.look(record)
         if isinstance(found, Anomaly):
-            return Refuted(checker.minimal(found, history), **about)
+            return Refuted(checker.minimal(found, history), **metadata)
         reason = reason or found or ""
     if reason or not record.adds:
-        return Undecided(reason or "nobody adds to the collection", is_vacuous=not reason, **about)
+        return Undecided(reason or "no operation adds to the collection", is_vacuous=not reason, **metadata)
     times = times_of(record)
-    about["evidence"] |= times.evidence()
+    metadata["evidence"] |= times.evidence()
     shown = {key: reads[0].elements for key, reads in record.finals.items()}
-    return Upheld(**about, witness=_ending(shown))
+    return Upheld(**metadata, witness=_ending(shown))
 
 
-def _of_registers(history: History, outside: Outside, about: dict[str, Any]) -> Verdict:
+def _of_registers(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
     registers = RegisterRecord(history, knows_start=outside == "nothing")
     finals = sum(map(len, registers.finals.values()))
-    about |= {
-        "method": "final reads after quiescence, against the writes",
+    metadata |= {
+        "method": "final reads after quiescence, checked against the writes",
         "evidence": {"writes": len(registers.writes), "final_reads": finals},
     }
     if outside == "start":
-        about["notes"] = (*history.remarks, "what nobody wrote is taken to have been there at first")
+        metadata["notes"] = (*history.remarks, "a value that no operation wrote is assumed to be the initial value")
     found = registers.find()
     if found is None and registers.writes:
-        return Upheld(**about, witness=registers.settled)
+        return Upheld(**metadata, witness=registers.settled)
     if isinstance(found, Anomaly):
-        return Refuted(found, **about)
-    return conclude(doubt=found or "", vacuous="nobody writes", **about)
+        return Refuted(found, **metadata)
+    return conclude(doubt=found or "", vacuous="no operation writes", **metadata)
 
 
 def _strong(visibility: Verdict) -> Verdict:
-    """What the verdict on visibility, which strong convergence implies, says about it."""
+    """Derive the verdict on strong convergence from that on eventual visibility, which it implies."""
     if isinstance(visibility, Upheld):
-        reason = "not applicable: needs the states of replicas, which a trace tells and a history does not"
+        reason = "not applicable: needs replica states, which a trace records but a history does not"
         visibility = Undecided(reason, **finding_of(visibility, evidence={}))
     return replace(visibility, consistency="eventual.strong")
 
 
 def _is_odd(operation: Operation) -> bool:
-    """Whether it reads something that is no collection."""
+    """Return whether the operation is a read whose result is not a collection."""
     return operation.action == READ and not isinstance(operation.result, tuple | Missing | None)
 
 
 def _assumed(record: Record, outside: Outside) -> tuple[str, ...]:
-    """What the verdict takes for granted."""
-    told = []
+    """Return notes on the assumptions of the verdict."""
+    notes = []
     nodeless = record.removes and any(each.node is None for each in (*record.adds, *record.removes))
     if nodeless:
-        told.append("a session without a named node is taken to stay with one replica")
+        notes.append("a session without a named node is assumed to stay with one replica")
     if outside == "start":
         initial = {identity(element) for element in record.initial}
         unknown = {
@@ -132,9 +134,9 @@ def _assumed(record: Record, outside: Outside) -> tuple[str, ...]:
             for element in read.shown - initial
             if (read.key, element) not in record.attempts
         }
-        told.append(f"{len(unknown)} elements that nobody added are taken to have been there at first")
-        told.append("what may have been there at first is neither from nowhere nor shown too often")
-    return tuple(told)
+        notes.append(f"{len(unknown)} elements that no operation added are assumed to be initial elements")
+        notes.append("phantom and duplicate elements are not checked, because the initial state is unknown")
+    return tuple(notes)
 
 
 def _ending(shown: Mapping[Hashable, tuple[Value, ...]]) -> Ending:

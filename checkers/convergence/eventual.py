@@ -1,8 +1,8 @@
-"""Eventual delivery: after the heal, within a bound, every node shows every acknowledged message.
+"""Bounded eventual delivery: after the heal, every node shows every acknowledged message within a bound.
 
-No finite record refutes that something happens *eventually*; this judges the claim with its bound. A message that comes
-after its bound refutes it (late). So does one that is missing after its bound while nothing moves any more (stuck).
-Otherwise nobody knows.
+No finite run can refute that something happens *eventually*, so the checker uses a bound. A message refutes if it
+arrives after its deadline (late), or if it is missing after its deadline and the system has stopped changing (stuck).
+If it is missing while the system is still active, the verdict is undecided.
 """
 
 from __future__ import annotations
@@ -22,18 +22,18 @@ from ..runs.timeline import Timeline
 from ..verdict import Anomaly, Refuted, Undecided, Verdict, conclude
 
 CHANGES: Final = (*LIFECYCLE, "posted", "delivered", "shown")
-"""Notes of a change of what a node holds or shows."""
+"""The kinds of note that change what a node holds or shows."""
 
 
 @dataclass(frozen=True, slots=True)
 class DueMessage:
-    """One acknowledged message at one node.
+    """An acknowledged message that one node must show.
 
     Attributes:
-        add: the operation that was acknowledged.
-        node: where it is to be shown.
-        deadline: by when.
-        shown: the note from which on it stays shown there, if there is one.
+        add: The acknowledged operation.
+        node: The node that must show it.
+        deadline: The time by which it must be shown.
+        shown: The note from which the node shows it permanently, or None.
     """
 
     add: Operation
@@ -43,22 +43,21 @@ class DueMessage:
 
     @property
     def is_late(self) -> bool:
-        """Whether it came after its deadline."""
         return self.shown is not None and self.shown.time > self.deadline
 
 
 @dataclass(frozen=True, kw_only=True)
 class Delivered:
-    """Decides whether each node shows each acknowledged message at its deadline and from then on.
+    """Checks that each node shows each acknowledged message from its deadline on.
 
-    The deadline is `bound_ns` after the heal, or after the acknowledgement where that comes later. Nodes that are dead from
-    the heal to the end owe nothing. Messages that are not due when the record ends are left aside.
+    The deadline is `bound_ns` after the heal or the acknowledgement, whichever is later. Nodes that are down from the
+    heal to the end are exempt, as are messages that are not yet due when the run ends.
 
     Attributes:
-        bound_ns: how long delivery may take.
-        still_ns: when for so long nothing has changed at any node, nothing will: three periods of whatever the system does
-            by itself, and the longest that a message may be under way.
-        adds: the actions whose argument is the text of a message.
+        bound_ns: The maximum delivery time.
+        still_ns: The idle time after which the system counts as stuck: three periods of its background activity plus
+            the maximum message delay.
+        adds: The actions whose argument is the text of a message.
     """
 
     bound_ns: int
@@ -66,7 +65,6 @@ class Delivered:
     adds: tuple[str, ...] = ("add",)
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict."""
         timeline = Timeline(evidence)
         if timeline.heal_ns is None:
             return Undecided("quiescence is not declared: there is no phase 'heal' with a time", checker="delivered")
@@ -75,7 +73,7 @@ class Delivered:
         if len(set(texts)) < len(texts):
             return Undecided("not applicable: two acknowledged messages have the same text", checker="delivered")
         if not evidence.trace.of_kind("posted"):
-            return Undecided("the trace tells of no message", checker="delivered")
+            return Undecided("the trace contains no message", checker="delivered")
         ends = timeline.ended_ns
         dues = [due for due in self._dues(timeline, timeline.heal_ns, acknowledged) if due.shown or due.deadline < ends]
         return self._judge(dues, evidence.trace, timeline.heal_ns, ends)
@@ -99,18 +97,18 @@ class Delivered:
         if late is not None:
             return Refuted(self._late(late, trace), **about)
         if missing is not None:
-            reason = f"{to_json(missing.add.argument)} is missing at {missing.node}, and at {changed.node} something moved until the end"
+            reason = f"{to_json(missing.add.argument)} is missing at {missing.node}, but {changed.node} was still active at the end"
             return Undecided(reason, until_ns=heal_ns + PATIENCE * self.bound_ns, **about)
-        return conclude(doubt="" if dues else "no acknowledged message was due before the record ends", **about)
+        return conclude(doubt="" if dues else "no acknowledged message was due before the end of the run", **about)
 
     def _stuck(self, due: DueMessage, trace: Trace, changed: Note, ends: int) -> Anomaly:
         return Anomaly(
             kind="stuck",
             story=(
                 *_beginning(due),
-                f"{due.node} does not show it when the record ends at {milliseconds(ends)}",
+                f"{due.node} does not show it when the run ends at {milliseconds(ends)}",
                 f"Nothing has changed at any node since {milliseconds(changed.time)} ({tell(changed)})",
-                f"What is under way for {milliseconds(self.still_ns)} has arrived, so nothing will come",
+                f"After {milliseconds(self.still_ns)} without a change, no more messages can arrive",
             ),
             operations=(due.add,),
             facts=tuple(_post(due, trace)),
@@ -130,7 +128,7 @@ class Delivered:
 
 
 def _about(dues: list[DueMessage], heal_ns: int) -> dict[str, Any]:
-    """What the verdict rests on. The time to converge counts from the heal or the acknowledgement, whichever is later."""
+    """Return the verdict metadata. Convergence time starts at the heal or the acknowledgement, whichever is later."""
     taken = [due.shown.time - max(heal_ns, due.add.completed_ns or 0) for due in dues if due.shown]
     return {
         "checker": "delivered",
@@ -141,7 +139,7 @@ def _about(dues: list[DueMessage], heal_ns: int) -> dict[str, Any]:
 
 
 def missing_at_heal(evidence: Evidence, adds: Iterable[str]) -> int:
-    """How many acknowledged messages are missing at how many nodes when the network heals: what is still to be delivered."""
+    """Count the (node, acknowledged message) pairs that are still undelivered at the heal."""
     heal = Timeline(evidence).heal_ns
     if heal is None:
         return 0
@@ -157,7 +155,7 @@ def missing_at_heal(evidence: Evidence, adds: Iterable[str]) -> int:
 
 
 def _shown_for_good(trace: Trace) -> dict[tuple[str, Hashable], Note]:
-    """By node and text: since when the node has shown it without a break up to the end."""
+    """Return, for each (node, text), the note from which the node shows it until the end."""
     texts = {identity(note.fact("message")): identity(note.fact("text")) for note in trace.of_kind("posted")}
     shown: dict[str, dict[Hashable, Note]] = {}
     for note in trace:
@@ -175,4 +173,4 @@ def _post(due: DueMessage, trace: Trace) -> list[Note]:
 
 def _beginning(due: DueMessage) -> tuple[str, ...]:
     ended = "" if due.add.completed_ns is None else f" at {milliseconds(due.add.completed_ns)}"
-    return (f"{due.add} was acknowledged{ended}", f"Every node has to show it from {milliseconds(due.deadline)} on")
+    return (f"{due.add} was acknowledged{ended}", f"Every node must show it from {milliseconds(due.deadline)} on")

@@ -1,4 +1,4 @@
-"""What checkers of collections share: their options, and how a finding becomes a verdict."""
+"""The base class of the collection checkers."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from .collection import Record
 
 @dataclass(frozen=True, kw_only=True)
 class OfCollections:
-    """Decides one question about a collection.
+    """Base class of checkers for one property of a collection.
 
     Attributes:
-        adds: the actions that add their argument.
-        removes: the actions that remove it.
-        read: the action that shows the whole collection.
+        adds: The actions that add their argument.
+        removes: The actions that remove their argument.
+        read: The action that returns the whole collection.
     """
 
     adds: tuple[str, ...] = ("add",)
@@ -26,13 +26,13 @@ class OfCollections:
     read: str = "read"
     name: ClassVar[str]
     subjects: ClassVar[int] = 1
-    """How many operations, the first of an anomaly, it is about; shrinking keeps them."""
+    """The number of leading operations of an anomaly that shrinking must preserve."""
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict.
+        """Return the verdict.
 
         Raises:
-            MalformedHistory: a read shows no array.
+            MalformedHistory: A read did not return an array.
         """
         record = self.record(history)
         found = self.look(record)
@@ -47,15 +47,14 @@ class OfCollections:
         return conclude(doubt=found or "", **about)
 
     def record(self, history: History) -> Record:
-        """The history as a collection."""
         return Record(history, adds=self.adds, removes=self.removes, read=self.read)
 
     def look(self, record: Record) -> Objection:
-        """What there is to say against it."""
+        """Return an anomaly, the reason why the verdict is undecided, or None if the property holds."""
         raise NotImplementedError
 
     def minimal(self, anomaly: Anomaly, history: History) -> Anomaly:
-        """The anomaly with the fewest operations that show it: of its kind, and about the same operations."""
+        """Shrink the anomaly's history, preserving its kind and its leading operations."""
         involved = {operation.invocation for operation in anomaly.operations}
         excerpt = history.without(each for each in history.operations if each.invocation not in involved)
 
@@ -70,7 +69,7 @@ class OfCollections:
 
 
 def counts(record: Record) -> dict[str, int]:
-    """What a verdict about a collection rests on."""
+    """Return the operation counts that a verdict reports as evidence."""
     removes = {"removes": len(record.removes)} if record.removes else {}
     return {
         "adds": len(record.adds),

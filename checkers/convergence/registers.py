@@ -1,7 +1,7 @@
-"""Registers in the end: after quiescence all replicas read the same value, and it is one that was written.
+"""Eventual visibility of registers: after quiescence, all replicas return the same written value.
 
-Eventual visibility asks for no more: every final read sees every acknowledged write, so all of them return the last one in
-the same order of writes, and that order is any. O(n).
+Every final read sees every acknowledged write, so all return the last write in one arbitration order. Any order is
+allowed. O(n).
 """
 
 from __future__ import annotations
@@ -24,29 +24,29 @@ from .witness import WitnessFails
 
 @dataclass(frozen=True)
 class FinalValues:
-    """What every final read of each register returns: the witness."""
+    """The witness: the value that the final reads of each register return."""
 
     values: Mapping[Hashable, Hashable]
 
     def recheck(self, history: History) -> None:
-        """Hold every final read against it, O(n).
+        """Compare every final read with the witness. O(n).
 
         Raises:
-            WitnessFails: one of them returns something else.
+            InvalidFinalState: A final read returned another value.
         """
         for key, reads in RegisterRecord(history).finals.items():
             for read in reads:
                 if identity(read.result) != self.values[key]:
-                    raise WitnessFails(f"{_told(read)} returns something else")
+                    raise WitnessFails(f"{_told(read)} returned another value")
 
 
 @dataclass(frozen=True)
 class RegisterRecord:
-    """The writes and final reads of a history of registers.
+    """The writes and final reads of a register history.
 
     Attributes:
-        history: all of it.
-        knows_start: whether it is known what registers hold at first; if not, whatever nobody wrote was there.
+        history: The whole history.
+        knows_start: Whether the initial values are known. If not, any unwritten value may be the initial value.
     """
 
     history: History
@@ -54,28 +54,27 @@ class RegisterRecord:
 
     @cached_property
     def writes(self) -> list[Operation]:
-        """Those that may have taken effect."""
+        """The writes that did not fail."""
         return [each for each in self.history.operations if each.action in WRITES and each.outcome is not Kind.FAIL]
 
     @cached_property
     def reads(self) -> list[Operation]:
-        """All of them."""
         return [each for each in self.history.operations if each.action in READS]
 
     @cached_property
     def finals(self) -> dict[Hashable, list[Operation]]:
-        """The answered final reads of each register that tell something."""
+        """The successful, informative final reads of each register."""
         quiescence = Quiescence(self.history)
-        answered = (read for read in self.reads if read.outcome is Kind.OK and _tells(read, self.history))
-        return by_key(filter(quiescence.is_final, answered))
+        successful = (read for read in self.reads if read.outcome is Kind.OK and _tells(read, self.history))
+        return by_key(filter(quiescence.is_final, successful))
 
     @property
     def settled(self) -> FinalValues:
-        """What the first final read of each returns."""
+        """The result of the first final read of each register."""
         return FinalValues({key: identity(reads[0].result) for key, reads in self.finals.items()})
 
     def find(self) -> Objection:
-        """An anomaly with a minimal history; why nothing can be said; or nothing to say against it."""
+        """Return an anomaly with a minimal history, the reason why the verdict is undecided, or None."""
         found = self._look()
         if not isinstance(found, Anomaly):
             return found
@@ -83,16 +82,16 @@ class RegisterRecord:
         excerpt = self.history.without(each for each in self.history.operations if each.invocation not in involved)
 
         def fails(part: History) -> bool:
-            again = RegisterRecord(part, self.knows_start)._look()  # noqa: SLF001  # one of its own kind
+            again = RegisterRecord(part, self.knows_start)._look()  # noqa: SLF001  # same class
             return isinstance(again, Anomaly) and again.kind == found.kind
 
         return replace(found, history=minimal_history(excerpt, fails))
 
     def _look(self) -> Objection:
         quiescence = Quiescence(self.history)
-        restless = quiescence.restless(self.writes)
-        if restless:
-            return restless
+        reason = quiescence.restless(self.writes)
+        if reason:
+            return reason
         pairs = [pair for reads in self.finals.values() for pair in pairwise(reads)]
         apart = next(((one, two) for one, two in pairs if identity(one.result) != identity(two.result)), None)
         if apart is not None:
@@ -105,14 +104,14 @@ class RegisterRecord:
                 return _strange(read, acknowledged[key] if is_initial else None)
         unseen = next((write for key, write in acknowledged.items() if key not in self.finals), None)
         if unseen is not None:
-            return f"no final read shows the register of {unseen}"
+            return f"no final read covers the register of {unseen}"
         return quiescence.unread(self.reads, self.writes) or (
             None if pairs else "no register has two final reads to compare"
         )
 
 
 def _tells(read: Operation, history: History) -> bool:
-    """Whether a read observes anything: one of null does not where the header says so."""
+    """Return whether a read carries information. A null read does not if the header says so."""
     return read.result is not None or history.header.nil_read == "absent"
 
 
@@ -124,7 +123,7 @@ def _is_initial(read: Operation, history: History) -> bool:
 def _differ(one: Operation, other: Operation) -> Anomaly:
     return Anomaly(
         kind="divergent-finals",
-        story=("The system was quiet when these two final reads began, and they differ", _told(one), _told(other)),
+        story=("These two final reads differ although the system was quiescent", _told(one), _told(other)),
         operations=(one, other),
     )
 
@@ -135,7 +134,7 @@ def _strange(read: Operation, write: Operation | None) -> Anomaly:
             kind="phantom",
             story=(
                 f"{_told(read)} is final",
-                f"Nobody wrote {to_json(read.result)}, or all who did were told that they failed",
+                f"{to_json(read.result)} was never written, or every write of it failed",
             ),
             operations=(read,),
         )
@@ -155,13 +154,13 @@ def _told(read: Operation) -> str:
 
 
 class NewestWins:
-    """No final read returns a write that was over before another acknowledged write of the register began. O(n).
+    """Checks that no final read returns a write that completed before another acknowledged write was invoked. O(n).
 
-    Values have to be unique in their register; one that was written twice stands for its last write.
+    Values should be unique per register. A value that was written twice is attributed to its last write.
     """
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict; a read that returns no write at all is left to others."""
+        """Return the verdict. Reads that match no write are left to other checkers."""
         registers = RegisterRecord(history)
         writes = {element_of(write): write for write in registers.writes}
         newest: dict[Hashable, Operation] = {}
@@ -169,20 +168,20 @@ class NewestWins:
             known = newest.get(identity(write.key))
             if write.outcome is Kind.OK and (known is None or write.began > known.began):
                 newest[identity(write.key)] = write
-        judged = 0
+        checked = 0
         for key, reads in registers.finals.items():
             for read in reads:
                 returned, last = writes.get((key, identity(read.result))), newest.get(key)
                 if returned is None or last is None:
                     continue
-                judged += 1
+                checked += 1
                 if returned.precedes(last) and last.precedes(read):
-                    story = (
-                        f"{returned} was over at event {returned.completion}",
-                        f"{last} began after that, and was acknowledged at event {last.completion}",
+                    lines = (
+                        f"{returned} completed at event {returned.completion}",
+                        f"{last} was invoked after that and was acknowledged at event {last.completion}",
                         f"{read} is final, and returns the older value {to_json(read.result)}",
                     )
-                    anomaly = Anomaly("older-write-wins", story, operations=(returned, last, read))
-                    return Refuted(anomaly, checker="newest-wins", operations=judged)
-        vacuous = "" if judged else "no final read returns a write"
-        return conclude(vacuous=vacuous, checker="newest-wins", operations=judged)
+                    anomaly = Anomaly("older-write-wins", lines, operations=(returned, last, read))
+                    return Refuted(anomaly, checker="newest-wins", operations=checked)
+        vacuous = "" if checked else "no final read returns a write"
+        return conclude(vacuous=vacuous, checker="newest-wins", operations=checked)

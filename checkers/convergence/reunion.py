@@ -1,4 +1,4 @@
-"""Liveness of replicas that have come apart: after the heal, within a bound, all of them hold the same state again."""
+"""Bounded reconvergence: after the heal, diverged replicas reach the same state within a bound."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from ..verdict import Undecided, Upheld, Verdict, gravest
 
 
 class Separation(NamedTuple):
-    """A time in which living replicas did not all hold the same state.
+    """An interval in which the live replicas had different states.
 
     Attributes:
-        began: the note with which it began.
-        ended: the note with which all were the same; None: none did.
-        states: the last state of each living replica at its end.
+        began: The note at which they diverged.
+        ended: The note at which they converged, or None if they never did.
+        states: The last state of each live replica at the end of the interval.
     """
 
     began: Note
@@ -28,17 +28,17 @@ class Separation(NamedTuple):
 
 
 class Reunited(Timely):
-    """Decides whether no separation outlasts the bound, from its beginning or from the heal, whichever comes later.
+    """Checks that each divergence ends within the bound, counted from its start or the heal, whichever is later.
 
-    A replica holds what it noted last as its `state`; one that starts holds nothing, until it notes what it got back, and
-    who is down does not count. States that change all the time may never be the same at one moment: it takes pauses that
-    are longer than a change takes to reach everybody.
+    A replica's state is its last `state` note. A replica that has just started has an empty state, and one that is down
+    is ignored. Continuously changing states may never be equal at one moment, so the workload needs pauses longer than
+    the propagation delay.
     """
 
     name: ClassVar[str] = "reunited"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict; on several separations, the first that refutes, or else that leaves it open."""
+        """Return the most severe verdict among the divergences."""
         healed = Timeline(evidence).heal_ns
         if healed is None or len({note.node for note in evidence.trace.of_kind("state")}) < 2:
             reason = "nothing to judge: no heal after which two replicas could come together"
@@ -49,18 +49,18 @@ class Reunited(Timely):
             if each.ended is None or each.ended.time > healed
         ]
         longest = max((verdict.evidence.get("took_ns", 0) for verdict in found), default=0)
-        told = {"separations": len(found), "took_ns": longest}
-        return gravest(found, Upheld(checker=self.name, method=METHOD, evidence=told))
+        stats = {"separations": len(found), "took_ns": longest}
+        return gravest(found, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
-    def _judged(self, apart: Separation, healed_ns: int, evidence: Evidence) -> Verdict:
-        since_ns = max(healed_ns, apart.began.time)
+    def _judged(self, divergence: Separation, healed_ns: int, evidence: Evidence) -> Verdict:
+        since_ns = max(healed_ns, divergence.began.time)
         deadline = self.deadline(evidence, since_ns)
-        happened = None if apart.ended is None else apart.ended.time
-        return deadline.verdict("one state at all replicas", happened, facts=apart.states)
+        happened = None if divergence.ended is None else divergence.ended.time
+        return deadline.verdict("convergence of all replicas", happened, facts=divergence.states)
 
 
 def separations(trace: Trace) -> Iterator[Separation]:
-    """The times in which living replicas held different states, in order."""
+    """Yield the intervals in which the live replicas had different states, in order."""
     held: dict[str, Any] = {}
     last: dict[str, Note] = {}
     began: Note | None = None

@@ -1,4 +1,4 @@
-"""Eventual delivery to every replica, judged from what replicas took in and from a quiescence that the history declares."""
+"""Checkers for the propagation of updates to every replica, based on `merged` notes and declared quiescence."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from .states import Sums
 
 
 class DueUpdate(NamedTuple):
-    """An update that every replica has to have taken in.
+    """An update that every replica must have merged.
 
     Attributes:
-        update: its id.
-        first: the note of the replica that took it in first; None when nobody did.
-        operation: what was acknowledged, if it was.
+        update: The ID of the update.
+        first: The first note that merged it, or None if no replica did.
+        operation: The acknowledged operation, if any.
     """
 
     update: Value
@@ -34,15 +34,15 @@ class DueUpdate(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class TakenInEverywhere:
-    """When the final phase begins, every replica has taken in each update that was acknowledged, or that any replica had.
+    """Checks that by the final phase every replica has merged each update that was acknowledged or merged anywhere.
 
-    Updates that replicas first took in after the quiet phase had begun, or less than the bound before the final phase, are
-    left aside, and so are replicas that have been dead since before the heal. O(notes + updates times replicas).
+    Updates first merged after the quiet phase began, or less than the bound before the final phase, are exempt. So are
+    replicas that have been down since before the heal. O(notes + updates times replicas).
 
     Attributes:
-        bound_ns: how long that may take, from the heal on.
-        updates: the actions that make updates.
-        name_of: the id of the update that an acknowledged operation made.
+        bound_ns: The time allowed after the heal.
+        updates: The actions that create updates.
+        name_of: Returns the ID of the update that an acknowledged operation created.
     """
 
     bound_ns: int = 0
@@ -50,22 +50,21 @@ class TakenInEverywhere:
     name_of: Callable[[Operation], Any] = attrgetter("argument")
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict."""
         updates = [operation for operation in evidence.history.operations if operation.action in self.updates]
-        restless = Quiescence(evidence.history).restless(updates)
+        not_quiescent = Quiescence(evidence.history).restless(updates)
         timeline = Timeline(evidence)
         heal, quiet, final = map(timeline.begin_ns, DECLARED)
-        reason = restless or "the phases have no times, which notes have"
-        if restless or heal is None or quiet is None or final is None:
+        reason = not_quiescent or "the phases have no timestamps to compare with the notes"
+        if not_quiescent or heal is None or quiet is None or final is None:
             return Undecided(reason, checker="taken-in-everywhere")
         if final - heal < self.bound_ns:
-            reason = f"the final phase begins {milliseconds(final - heal)} after the heal, and there are {milliseconds(self.bound_ns)} to converge"
+            reason = f"the final phase begins {milliseconds(final - heal)} after the heal, but replicas have {milliseconds(self.bound_ns)} to converge"
             return Undecided(reason, checker="taken-in-everywhere")
         trace = Trace((note for note in evidence.trace if note.time <= final), nodes=evidence.trace.nodes)
         acknowledged = {identity(self.name_of(each)): each for each in updates if each.outcome is Kind.OK}
         dues = list(self._dues(trace, min(quiet, final - self.bound_ns), acknowledged))
         if not dues or not trace.of_kind("merged"):
-            return Undecided("no replica noted what it took in", is_vacuous=True, checker="taken-in-everywhere")
+            return Undecided("no replica noted a merged update", is_vacuous=True, checker="taken-in-everywhere")
         return _judge(dues, trace, timeline, final)
 
     def _dues(self, trace: Trace, until_ns: int, acknowledged: Mapping[Hashable, Operation]) -> Iterator[DueUpdate]:
@@ -83,35 +82,34 @@ class TakenInEverywhere:
 
 @dataclass(frozen=True)
 class WithinSomeBound:
-    """Whether updates come to every replica within one of these bounds, counted from the first replica that has them.
+    """Checks that updates reach every replica within one of the bounds, counted from the first replica.
 
-    Refuted by an update that takes longer than the largest, and so than any. What does not come everywhere has no time.
+    An update that exceeds the largest bound refutes. Updates that never reach every replica are ignored.
     """
 
     bounds_ns: tuple[int, ...]
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict."""
-        came: dict[Hashable, dict[str, Note]] = {}
+        merged: dict[Hashable, dict[str, Note]] = {}
         for note in evidence.trace.of_kind("merged"):
             for update in merged_updates(note):
-                came.setdefault(identity(update), {}).setdefault(note.node, note)
-        everywhere = [list(notes.values()) for notes in came.values() if len(notes) == len(evidence.trace.nodes)]
+                merged.setdefault(identity(update), {}).setdefault(note.node, note)
+        everywhere = [list(notes.values()) for notes in merged.values() if len(notes) == len(evidence.trace.nodes)]
         waits = [(notes[0], notes[-1]) for notes in everywhere]
         if not waits:
-            return Undecided("no update came to every replica", is_vacuous=True, checker="within-some-bound")
+            return Undecided("no update reached every replica", is_vacuous=True, checker="within-some-bound")
         first, last = max(waits, key=lambda ends: ends[1].time - ends[0].time)
         took_ns = last.time - first.time
         about: dict[str, Any] = {"checker": "within-some-bound", "evidence": {"took_ns": took_ns}}
         if took_ns <= max(self.bounds_ns):
             return Upheld(**about)
         bounds = ", ".join(map(milliseconds, self.bounds_ns))
-        story = (
-            f"{first.node} had taken in an update at {milliseconds(first.time)}",
-            f"The last of the others, {last.node}, had it at {milliseconds(last.time)}",
+        lines = (
+            f"{first.node} merged an update at {milliseconds(first.time)}",
+            f"The last replica, {last.node}, merged it at {milliseconds(last.time)}",
             f"That took {milliseconds(took_ns)}, longer than any of the bounds {bounds}",
         )
-        return Refuted(Anomaly(kind="late", story=story, facts=(first, last)), **about)
+        return Refuted(Anomaly(kind="late", story=lines, facts=(first, last)), **about)
 
 
 def _judge(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
@@ -134,26 +132,28 @@ def _judge(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: in
 def _missing(due: DueUpdate, node: str, trace: Trace, final_ns: int) -> Anomaly:
     update = to_json(due.update)
     first = (
-        f"{due.first.node} had taken in {update} at {milliseconds(due.first.time)}"
+        f"{due.first.node} merged {update} at {milliseconds(due.first.time)}"
         if due.first
-        else "No replica ever took it in"
+        else "No replica ever merged it"
     )
-    met = _last_contact(due, node, trace)
+    contact = _last_contact(due, node, trace)
     lines = (
         f"{due.operation} was acknowledged at event {due.operation.completion}" if due.operation else "",
         first,
-        f"{node} has not taken it in when the final phase begins at {milliseconds(final_ns)}",
-        f"The last message from {met.fact('sender')} came to {node} at {milliseconds(met.time)}" if met else "",
+        f"{node} has not merged it when the final phase begins at {milliseconds(final_ns)}",
+        f"The last message from {contact.fact('sender')} reached {node} at {milliseconds(contact.time)}"
+        if contact
+        else "",
     )
     return Anomaly(
         kind="missing-update",
         story=tuple(line for line in lines if line),
         operations=(due.operation,) if due.operation else (),
-        facts=tuple(note for note in (due.first, met) if note),
+        facts=tuple(note for note in (due.first, contact) if note),
     )
 
 
 def _last_contact(due: DueUpdate, node: str, trace: Trace) -> Note | None:
-    """The last message that came to a replica from the one that had the update first; only a full trace tells."""
+    """Return the last message to `node` from the replica that first merged the update. Requires a full trace."""
     delivered = (note for note in reversed(trace.of_kind("deliver")) if note.node == node)
     return next((note for note in delivered if due.first and note.fact("sender") == due.first.node), None)

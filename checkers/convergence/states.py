@@ -1,8 +1,10 @@
-"""Strong convergence: replicas that have taken in the same updates have the same state (Shapiro et al. 2011, 2.2).
+"""Strong convergence: replicas that have merged the same updates have the same state.
 
-Judged from the notes `merged` and `state`. What a replica has taken in since it started is summed up in one number, the
-sum of the hashes of its updates modulo 2^128, so that a note costs the same however many there are: O(1) for each update
-and each state. Two sets of one sum are compared element by element before anything is refuted.
+Source: Shapiro et al. (2011), section 2.2.
+
+The checker uses the notes `merged` and `state`. A replica's set of updates is summarized by the sum of their hashes
+modulo 2^128, so each update and each state costs O(1). Sets with equal sums are compared element by element before a
+refutation is reported.
 """
 
 from __future__ import annotations
@@ -22,7 +24,7 @@ _MODULUS: Final = 2**128
 
 
 class Intake:
-    """The updates that a replica has taken in since it started, in order, and their sum."""
+    """The updates that a replica has merged since it started, in order, and the sum of their hashes."""
 
     __slots__ = ("total", "updates")
 
@@ -32,30 +34,29 @@ class Intake:
 
 
 class Sums:
-    """Follows what each replica has taken in; a replica that starts has nothing, until it notes what it got back."""
+    """Tracks the updates that each replica has merged. A restarted replica has none until it notes them again."""
 
     def __init__(self) -> None:
         self.of_node: dict[str, Intake] = {}
         self._hashes: dict[Hashable, int] = {}
 
     def observe(self, note: Note) -> None:
-        """Take in a note; all but `merged` and those of lives say nothing here."""
         if note.kind in LIFECYCLE:
             self.of_node[note.node] = Intake()
         elif note.kind == "merged":
-            taken = self.at(note.node)
+            merged = self.at(note.node)
             for update in merged_updates(note):
                 name = identity(update)
-                if name not in taken.updates:
-                    taken.updates[name] = update
-                    taken.total = (taken.total + self._hash(name, update)) % _MODULUS
+                if name not in merged.updates:
+                    merged.updates[name] = update
+                    merged.total = (merged.total + self._hash(name, update)) % _MODULUS
 
     def at(self, node: str) -> Intake:
-        """What a replica has taken in."""
+        """Return the updates that a replica has merged."""
         return self.of_node.setdefault(node, Intake())
 
     def _hash(self, name: Hashable, update: Value) -> int:
-        """A hash that is the same in every process; worked out once for each update."""
+        """Return a cached hash of the update that is stable across processes."""
         known = self._hashes.get(name)
         if known is None:
             digest = blake2b(to_json(update).encode(), digest_size=16).digest()
@@ -64,7 +65,7 @@ class Sums:
 
 
 class _State(NamedTuple):
-    """A state as it was noted, and what its replica had taken in: the first `size` of these updates."""
+    """A `state` note. Its replica had merged the first `size` of `updates`."""
 
     note: Note
     updates: Mapping[Hashable, Value]
@@ -72,7 +73,7 @@ class _State(NamedTuple):
 
 
 class StronglyConvergent(SafetyProperty):
-    """Replicas that have taken in the same updates have the same state, whenever they note it."""
+    """Checks that replicas that have merged the same updates have the same state, at any time."""
 
     name = "strongly-convergent"
     looks_at = ("merged", "state")
@@ -83,13 +84,13 @@ class StronglyConvergent(SafetyProperty):
         self._states: dict[tuple[int, int], _State] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; a state is held against the first one of the same updates."""
+        """Compare a state with the first state noted for the same set of updates."""
         if note.kind != "state":
             self._sums.observe(note)
             return None
-        taken = self._sums.at(note.node)
-        here = _State(note, taken.updates, len(taken.updates))
-        known = self._states.setdefault((taken.total, here.size), here)
+        merged = self._sums.at(note.node)
+        here = _State(note, merged.updates, len(merged.updates))
+        known = self._states.setdefault((merged.total, here.size), here)
         if known is here:
             return None
         self.judged += 1
@@ -105,21 +106,21 @@ def _same_updates(one: _State, other: _State) -> bool:
 def _differ(one: _State, other: _State) -> Anomaly:
     earlier, later = one.note, other.note
     updates = list(islice(other.updates.values(), other.size))
-    told = ", ".join(map(to_json, updates[:5])) + (f" and {len(updates) - 5} more" if len(updates) > 5 else "")
+    listed = ", ".join(map(to_json, updates[:5])) + (f" and {len(updates) - 5} more" if len(updates) > 5 else "")
     headline = (
-        f"{earlier.node} and {later.node} have taken in the same updates ({told or 'none'}) and are in two states"
+        f"{earlier.node} and {later.node} have merged the same updates ({listed or 'none'}) but have different states"
     )
     return tell("divergent-states", headline, earlier, later, because=_first_difference(earlier, later))
 
 
 def _first_difference(one: Note, other: Note) -> str:
-    """The first field in which two states differ, in the order in which the first of them tells its fields."""
+    """Describe the first differing field, in the field order of the first state."""
     mine, theirs = _fields(one), _fields(other)
     for name in dict.fromkeys([*mine, *theirs]):
-        told = [to_json(fields[name]) if name in fields else "nothing" for fields in (mine, theirs)]
-        if told[0] != told[1]:
-            return f"The first field in which they differ is {name}: {told[0]} at {one.node}, {told[1]} at {other.node}"
-    return "Their digests differ; no field that they tell does"
+        values = [to_json(fields[name]) if name in fields else "nothing" for fields in (mine, theirs)]
+        if values[0] != values[1]:
+            return f"The first field in which they differ is {name}: {values[0]} at {one.node}, {values[1]} at {other.node}"
+    return "Their digests differ, but all reported fields are equal"
 
 
 def _fields(note: Note) -> Mapping[str, Value]:

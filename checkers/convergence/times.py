@@ -1,11 +1,11 @@
-"""How long updates took to be seen everywhere, as far as clients looked.
+"""Visibility latency: how long updates took to become visible at each replica, as observed by clients.
 
-An update *has come* to a place with the first read from which on every read there shows it (an add) or does not show it
-(a remove). That took from its acknowledgement to the beginning of that read; nothing, when the read began before. What
-had not come when the place was last read is *censored*: it took longer than that, nobody knows how much. Reads of a place
-stand in the order in which they began.
+An update is visible at a replica from the first read after which every read there reflects it, with reads in invocation
+order. Its latency runs from its acknowledgement to that read's invocation, and is 0 if the read was invoked earlier. If
+the update was not visible at the last read, the latency is *censored*: only a lower bound is known.
 
-Elements with several updates of one kind, or added again after a remove, tell nothing: nobody knows which one was seen.
+Elements with several updates of one kind, or added again after a remove, are skipped because reads of them are
+ambiguous.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ QUANTILES: Final = {"p50_ns": 0.5, "p90_ns": 0.9, "p99_ns": 0.99, "max_ns": 1.0}
 
 @dataclass(frozen=True)
 class Times:
-    """How long each update took to come to each place.
+    """The visibility latency of each update at each replica.
 
     Attributes:
-        came_ns: of those that came, sorted.
-        censored_ns: of those that had not come with the last read, from the acknowledgement to it, sorted.
-        inapplicable: why there are none; "" when there are.
+        visible_ns: The sorted latencies of the updates that became visible.
+        censored_ns: The sorted times from acknowledgement to the last read, for the other updates.
+        inapplicable: The reason why there are no latencies, or "".
     """
 
     came_ns: npt.NDArray[np.int64] = field(default_factory=lambda: np.zeros(0, np.int64))
@@ -40,44 +40,44 @@ class Times:
     inapplicable: str = ""
 
     def quantile_ns(self, share: float) -> int | None:
-        """The least time in which that share of the waits was over; None when so many never were, or there are none."""
+        """Return a quantile of the latencies, or None if it is censored or there are no latencies."""
         place = max(0, ceil(share * (len(self.came_ns) + len(self.censored_ns))) - 1)
         return int(self.came_ns[place]) if place < len(self.came_ns) else None
 
     def evidence(self) -> dict[str, int | None]:
-        """The counts and quantiles, for a verdict; nothing where there are none."""
+        """Return the counts and quantiles for a verdict; empty if there are no latencies."""
         if self.inapplicable:
             return {}
-        told = {name: self.quantile_ns(share) for name, share in QUANTILES.items()}
-        return {"waits": len(self.came_ns) + len(self.censored_ns), "censored": len(self.censored_ns), **told}
+        quantiles = {name: self.quantile_ns(share) for name, share in QUANTILES.items()}
+        return {"waits": len(self.came_ns) + len(self.censored_ns), "censored": len(self.censored_ns), **quantiles}
 
 
 def times_of(record: Record) -> Times:
-    """The time that each update took to come to each place. O(updates times places + size of the reads)."""
+    """Measure the latency of each update at each replica. O(updates times replicas + total size of the reads)."""
     updates: dict[Hashable, list[_Update]] = {}
     for update in _told_apart(record):
         if update.operation.completed_ns is None:
-            return Times(inapplicable=f"{update.operation} has no time")
+            return Times(inapplicable=f"{update.operation} has no timestamp")
         updates.setdefault(identity(update.operation.key), []).append(update)
-    came: list[int] = []
+    visible: list[int] = []
     censored: list[int] = []
     for key, _, reads in record.by_place():
         timeless = next((read for read in reads if read.operation.invoked_ns is None), None)
         if timeless is not None:
-            return Times(inapplicable=f"{timeless.operation} has no time")
+            return Times(inapplicable=f"{timeless.operation} has no timestamp")
         seen = _changes(reads)
         for update in updates.get(key, ()):
             waited = seen.wait_ns(update)
             if waited is not None:
                 is_censored, took_ns = waited
-                (censored if is_censored else came).append(took_ns)
-    if not came and not censored:
-        return Times(inapplicable="no acknowledged update was looked for after it")
-    return Times(np.sort(np.array(came, np.int64)), np.sort(np.array(censored, np.int64)))
+                (censored if is_censored else visible).append(took_ns)
+    if not visible and not censored:
+        return Times(inapplicable="no read followed an acknowledged update")
+    return Times(np.sort(np.array(visible, np.int64)), np.sort(np.array(censored, np.int64)))
 
 
 class _Update(NamedTuple):
-    """An update, and what a read has to say about it."""
+    """An acknowledged add or remove of one element."""
 
     acknowledged_ns: int
     element: Hashable
@@ -86,11 +86,12 @@ class _Update(NamedTuple):
 
 
 class _Seen(NamedTuple):
-    """What was read at one place.
+    """A summary of the reads at one replica.
 
     Attributes:
-        last_ns: when the last read began.
-        there, gone: when the read began since which each element is there, or is there no more.
+        last_ns: The invocation time of the last read.
+        there: For each present element, the invocation time of the read since which it has been present.
+        gone: For each element that disappeared, the invocation time of the read since which it has been absent.
     """
 
     last_ns: int
@@ -98,7 +99,7 @@ class _Seen(NamedTuple):
     gone: dict[Hashable, int]
 
     def wait_ns(self, update: _Update) -> tuple[bool, int] | None:
-        """Whether it is censored, and how long it took; None when nobody looked after it."""
+        """Return (is censored, latency), or None if no read followed the update."""
         acknowledged_ns, element, is_add, _ = update
         if acknowledged_ns > self.last_ns:
             return None
@@ -125,7 +126,7 @@ def _changes(reads: Sequence[Readout]) -> _Seen:
 
 
 def _told_apart(record: Record) -> Iterator[_Update]:
-    """The acknowledged updates of which a read says whether they had come."""
+    """Yield the acknowledged updates whose visibility a read determines unambiguously."""
     for at, (operation, *others) in record.attempts.items():
         if not others and operation.outcome is Kind.OK and at not in record.removals:
             yield _Update(operation.completed_ns or 0, at[1], True, operation)

@@ -1,4 +1,4 @@
-"""What upholds eventual visibility: what every final read showed, checked against the events alone."""
+"""The witness of eventual visibility for collections, validated against the raw events."""
 
 from __future__ import annotations
 
@@ -13,16 +13,18 @@ from ...histories.values import Value, identity
 
 
 class WitnessFails(AssertionError):
-    """The history does not end as the witness says."""
+    """The final reads of a history do not match the witness."""
 
 
 @dataclass(frozen=True)
 class Ending:
-    """How a history ends.
+    """The final state of the collections in a history.
 
     Attributes:
-        shown: by collection, what every final read of it shows, in any order.
-        adds, removes, read: the actions.
+        shown: The elements that every final read of each collection returns, in any order.
+        adds: The actions that add an element.
+        removes: The actions that remove an element.
+        read: The action that reads a collection.
     """
 
     shown: Mapping[Hashable, tuple[Value, ...]]
@@ -31,11 +33,11 @@ class Ending:
     read: str
 
     def recheck(self, history: History) -> None:
-        """Walk the events once, O(size of the history), without what the checker has worked out.
+        """Validate the witness independently of the checker, in time linear in the history.
 
         Raises:
-            WitnessFails: final reads show something else, an acknowledged add that nobody tried to remove is not among it, or
-                something is that nobody tried to add.
+            InvalidFinalState: A final read differs from it, it lacks an acknowledged add that was never removed, or it
+                has an element that was never added.
         """
         finals, tried, acknowledged, removed = 0, set(self._initial(history)), set[Any](), set[Any]()
         for begin, end in _exchanges(history):
@@ -61,14 +63,14 @@ class Ending:
                 elements = end.value if isinstance(end.value, tuple) else ()
                 _must(Counter(map(identity, elements)) == shown[identity(begin.key)], f"event {begin.index}")
         _must(finals > 0, "there is no final read")
-        _must(all(shown[key][element] > 0 for key, element in acknowledged - removed), "an add does not show")
+        _must(all(shown[key][element] > 0 for key, element in acknowledged - removed), "an acknowledged add is missing")
         _must(
             all(
                 (key, element) in tried or (None, element) in tried
                 for key, counts in shown.items()
                 for element in counts
             ),
-            "an element comes from nowhere",
+            "an element was never added",
         )
 
     @staticmethod
@@ -79,7 +81,7 @@ class Ending:
 
 
 def _exchanges(history: History) -> Iterator[tuple[Event, Event | None]]:
-    """Each invocation of a client with its completion, in the order in which they were over."""
+    """Yield each client invocation with its completion, in completion order, and then the pending ones."""
     begun: dict[Any, Event] = {}
     for event in history:
         if event.process not in history.clients:
@@ -93,7 +95,7 @@ def _exchanges(history: History) -> Iterator[tuple[Event, Event | None]]:
 
 
 def _follows(final: Event | None, begin: Event, by_time: bool) -> bool:  # noqa: FBT001  # private, one caller
-    """Whether a read began after the final phase had."""
+    """Return whether a read was invoked after the final phase began."""
     if final is None:
         return False
     return (begin.time or 0) > (final.time or 0) if by_time else begin.index > final.index

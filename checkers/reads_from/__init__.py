@@ -1,11 +1,10 @@
-"""Who read from whom: a history of reads and writes, as the checkers of causality, sessions and staleness see it.
+"""The reads-from relation of a history, shared by the causality, session, sequential and staleness checkers.
 
-A transaction is a list of reads and writes; a single operation is a transaction of one. Every read is traced to the write
-whose value it returned, and that needs unique values: where one of two writes may have been read, whatever rests on this
-does not apply, and nobody guesses.
+A transaction is a list of reads and writes; a single operation is a transaction of length one. Each read is matched to
+the write whose value it returned. This requires unique values: if a read could match two writes, the checkers that need
+the relation do not apply.
 
-What became of a transaction that nobody completed is not searched for. It is *promoted* where somebody saw one of its
-writes, since then it certainly took effect; otherwise it is left out, since nothing depends on it, and a history without
-it is allowed by whatever allows it. A promoted one may have taken effect after all that its session did next, so it comes
-before nothing by the order of its session or by real time; others do come before it.
+The outcome of an indeterminate transaction is not searched for. If one of its writes was read, it took effect and is
+*promoted*. Otherwise it is dropped, which is safe because nothing depends on it. A promoted transaction may have taken
+effect at any later time, so it has predecessors but no successors in session order and in real-time order.
 """

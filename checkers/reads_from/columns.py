@@ -1,4 +1,4 @@
-"""Single reads and writes traced column by column, where every read has its write: the fast way for long histories."""
+"""Vectorized fast path that infers reads-from for single reads and writes, if each read matches exactly one write."""
 
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ DELETES: Final = frozenset({"delete"})
 
 
 def trace_columns(history: History, outside: Outside) -> ReadsFrom | None:
-    """What `reads_from` finds, as `writes_of` does it; None where an operation or a read asks for a closer look.
+    """Return the reads-from relation, or None if the history needs the general algorithm.
 
-    That is an operation that is no plain read, write or delete, and a read for which there is no write, or more than one.
+    The general algorithm is needed for actions other than read, write and delete, and for reads that do not match
+    exactly one write.
     """
     columns, pairing = history.columns, history.pairing
     begins, ends = pairing.invocation, pairing.completion
@@ -31,37 +32,37 @@ def trace_columns(history: History, outside: Outside) -> ReadsFrom | None:
     null = next((code for code, value in enumerate(values) if value is None), len(values))
     initial = history.header.initial
     start = null if isinstance(initial, Missing) else _code_of(initial, values)
-    untold = null if history.header.nil_read == "unknown" else ABSENT
+    uninformative = null if history.header.nil_read == "unknown" else ABSENT
     kind = np.where(ends == ABSENT, CODES[Kind.INFO], columns.kind[ends])
     is_ok = kind == CODES[Kind.OK]
     key = columns.key[begins]
     result = np.where(ends == ABSENT, ABSENT, columns.value[ends])
     writers = np.flatnonzero(~is_read & (kind != CODES[Kind.FAIL]))
-    readers = np.flatnonzero(is_read & is_ok & (result != untold))
+    readers = np.flatnonzero(is_read & is_ok & (result != uninformative))
     argument = columns.value[begins[writers]]
     leaves_null = is_delete[writers] | (argument == ABSENT) | (argument == null)
     written = np.where(leaves_null, start if absence_is_start(history) else null, argument).astype(np.int64)
     seen = result[readers].astype(np.int64)
-    was_there = (seen == start) & (outside == "nothing")
+    is_initial = (seen == start) & (outside == "nothing")
     times, write = writes_of((key[readers], seen), (key[writers], written))
-    if not np.all(times + was_there == 1):
+    if not np.all(times + is_initial == 1):
         return None
     source = np.append(writers, INITIAL)[write]
     counts = is_ok.copy()
-    counts[source[~was_there]] = True
+    counts[source[~is_initial]] = True
     writers = writers[counts[writers]]
     return built(history, counts, is_ok, (writers, key[writers]), (readers, key[readers], source), values)
 
 
 def writes_of(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) -> tuple[Numbers, Numbers]:
-    """How often what each read returned was written, and the place of one such write, or -1; both are keys and values.
+    """Return, for each read, the number of matching writes and the index of one of them (or -1).
 
-    O(n) where no value is written twice, O(n log n) otherwise.
+    Both arguments are (keys, values). O(n) if no value is written twice, and O(n log n) otherwise.
     """
     (asked, seen), (key, written) = reads, writes
     size = max(int(codes.max(initial=-1)) for codes in (seen, written)) + 1
     times = np.bincount(written, minlength=size)
-    if times.max(initial=0) > 1:  # a value tells who wrote it only together with its key
+    if times.max(initial=0) > 1:  # a value identifies its write only together with the key
         cells = np.concatenate((key, asked)) * np.int64(size) + np.concatenate((written, seen))
         cell = np.unique(cells, return_inverse=True)[1]
         written, seen = cell[: len(key)], cell[len(key) :]
@@ -74,11 +75,11 @@ def writes_of(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) -> tu
 
 
 def _code_of(value: Value, values: Sequence[Value]) -> int:
-    """Its code, one of its own where it does not occur; values are distinct."""
+    """Return the code of a value among the distinct `values`, or an unused code if it is absent."""
     return next((code for code, each in enumerate(values) if same(each, value)), len(values) + 1)
 
 
-def built(  # what was found, column by column
+def built(
     history: History,
     counts: npt.NDArray[np.bool_],
     is_ok: npt.NDArray[np.bool_],
@@ -86,15 +87,14 @@ def built(  # what was found, column by column
     reads: tuple[Codes, Codes, Codes],
     key_names: Sequence[Value],
 ) -> ReadsFrom:
-    """With transactions, sessions and keys numbered anew; keys are codes into `key_names`."""
+    """Build a `ReadsFrom` with renumbered transactions, sessions and keys. Keys are given as indices of `key_names`."""
     (writers, written), (readers, asked, source) = writes, reads
     columns, pairing = history.columns, history.pairing
     inside = np.flatnonzero(counts)
     place = np.cumsum(counts) - 1
     begins = pairing.invocation[inside]
-    process = columns.process[begins] - len(
-        columns.processes
-    )  # below 0, to tell it from a session, and a place all the same
+    # Negative codes distinguish processes from sessions and are still valid indices.
+    process = columns.process[begins] - len(columns.processes)
     names, session = numbered(np.where(columns.session[begins] == ABSENT, process, columns.session[begins]))
     sessions = Table()
     merged = np.array(

@@ -1,8 +1,8 @@
-"""Whether a start that nobody knows, or somebody outside of the history, explains what its operations do not.
+"""Tests whether an unknown initial value or an external write could explain an anomaly.
 
-Who read from whom is traced to the operations of the history first. Where its start is not known, or others may have
-written, a value that one of them wrote may have been there all the same, before or again. So an anomaly refutes only if it
-stays one whatever was there; it is small, and everything that may have been is tried.
+Reads are first matched to writes in the history. If the initial state is unknown or external writers exist, a read may
+instead have seen the same value from another source. An anomaly therefore refutes only if it remains one under every
+such assumption. Counterexamples are small, so all assumptions are enumerated.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from ...histories.values import Value, identity, same, to_json
 from .traced import INITIAL, OddKind, Outside, ReadsFrom, part_of
 
 STARTS_MAX: Final = 2_000
-"""How many explanations are tried by another start."""
+"""Maximum number of alternative initial states to try."""
 
 
 def excuse(
@@ -32,35 +32,35 @@ def excuse(
     *,
     but: Collection[OddKind] = (),
 ) -> str | None:
-    """What would explain the operations of an anomaly; None where nothing does, so that it refutes.
+    """Return the assumption that would explain a counterexample, or None if it refutes in any case.
 
     Args:
-        traced: the history that shows it.
-        shown: the part of it that shows it by itself, with every write that it read.
-        outside: what is not known of the history.
-        holds: whether the model in question allows a part, traced in one way or another.
-        but: the kinds of oddities that the model does not look at.
+        traced: The reads-from relation of the whole history.
+        shown: The counterexample, including every write that it reads from.
+        outside: The possible sources of values other than the history's writes.
+        holds: Returns whether the model allows a subhistory with a given reads-from relation.
+        but: The kinds of read anomaly that the model ignores.
     """
     if outside == "nothing" or shown is None:
         return None
     part = _closed(traced, np.isin(traced.invocations, shown.columns.index) & (traced.numbers >= 0))
-    if "internal" not in but and any(oddity.kind == "internal" for oddity in part.oddities):
+    if "internal" not in but and any(read.kind == "internal" for read in part.oddities):
         return None
     if outside == "anything":
-        return f"unless somebody outside of this history wrote {_again(part)} again, no order explains these operations"
+        return f"no order explains these operations unless an external client wrote {_again(part)} again"
     if "intermediate" in but and len((apart := _without_passing(part)).reads) < len(part.reads):
         if holds(apart):
-            return "unless a read returned what a transaction wrote for a while, no order explains these operations"
+            return "no order explains these operations unless a read returned an intermediate write of a transaction"
         part = apart
     for tried, (key, other) in enumerate(_starts(part, reads_passing="intermediate" in but)):
         if tried == STARTS_MAX or holds(other):
             name = "the object" if key is None else f"key {to_json(key)}"
-            return f"unless {name} began with a value that was also written later, no order explains these operations"
+            return f"no order explains these operations unless the initial value of {name} was also written later"
     return None
 
 
 def _closed(traced: ReadsFrom, chosen: npt.NDArray[np.bool_]) -> ReadsFrom:
-    """The part of the chosen transactions, and of those that they read from."""
+    """Return the subhistory of the chosen transactions, closed under reads-from."""
     while (part := part_of(traced, np.flatnonzero(chosen))) is None:
         sources = traced.reads[chosen[traced.reads[:, 0]], 2]
         chosen[sources[sources >= 0]] = True
@@ -68,16 +68,16 @@ def _closed(traced: ReadsFrom, chosen: npt.NDArray[np.bool_]) -> ReadsFrom:
 
 
 def _again(part: ReadsFrom) -> str:
-    """What somebody would have to write once more: what was read of operations of the history."""
+    """Format up to three of the values read, which an external client would have to write again."""
     read = part.reads[part.reads[:, 2] >= 0]
-    told = dict.fromkeys(
+    values = dict.fromkeys(
         to_json(_written(part, source, key)) for _, key, source in read.tolist() if part.numbers[source] >= 0
     )
-    return " or ".join(islice(told, 3)) or "what was read"
+    return " or ".join(islice(values, 3)) or "the value read"
 
 
 def _written(part: ReadsFrom, source: int, key: int) -> Value:
-    """What an operation left in a key."""
+    """Return the last value that an operation wrote to a key."""
     operation = part.operation(source)
     argument = operation.argument
     if operation.action == "cas" and isinstance(argument, tuple):
@@ -88,25 +88,25 @@ def _written(part: ReadsFrom, source: int, key: int) -> Value:
 
 
 def _without_passing(part: ReadsFrom) -> ReadsFrom:
-    """The part without reads that may be of what another transaction wrote and overwrote itself: they order nothing."""
+    """Drop reads that may have seen another transaction's intermediate write, because they imply no order."""
     writers = dict[tuple[Hashable, Hashable], set[int]]()
     for number, operation in enumerate(part.history.operations):
         if operation.action == "txn" and operation.outcome is not Kind.FAIL:
             for written in _overwritten(operation):
                 writers.setdefault(written, set()).add(number)
 
-    def may_be_passing(reader: int, key: int, source: int) -> bool:
+    def may_be_intermediate(reader: int, key: int, source: int) -> bool:
         if source == INITIAL:
             return False
         read = identity(part.keys[key]), identity(_written(part, source, key))
         return bool(writers.get(read, set()) - {int(part.numbers[reader])})
 
-    stays = [not may_be_passing(*read) for read in part.reads.tolist()]
+    stays = [not may_be_intermediate(*read) for read in part.reads.tolist()]
     return replace(part, reads=part.reads[np.array(stays, dtype=np.bool_)])
 
 
 def _overwritten(transaction: Operation) -> Iterator[tuple[Hashable, Hashable]]:
-    """The keys and values that a transaction wrote before it wrote the key again."""
+    """Yield each (key, value) that a transaction wrote and then overwrote."""
     last = dict[Hashable, Hashable]()
     for key, value in _writes(transaction):
         if (name := identity(key)) in last:
@@ -115,16 +115,16 @@ def _overwritten(transaction: Operation) -> Iterator[tuple[Hashable, Hashable]]:
 
 
 def _writes(transaction: Operation) -> Sequence[tuple[Value, Value]]:
-    """The keys and values that it wrote, in its order."""
-    steps: Sequence[tuple[str, Value, Value]] = transaction.argument  # type: ignore[assignment]  # tracing has looked at them
+    steps: Sequence[tuple[str, Value, Value]] = transaction.argument  # type: ignore[assignment]  # validated by `reads_from`
     return [(key, value) for kind, key, value in steps if kind in {"w", ":w"}]
 
 
 def _starts(part: ReadsFrom, *, reads_passing: bool) -> Iterator[tuple[Value, ReadsFrom]]:
-    """The part with other starts: for each key one value, and who read it there and not of who wrote it later.
+    """Yield the subhistory under alternative initial states, each with one key whose initial value changed.
 
-    With each comes a key that then begins with such a value. Where a read may also return what a transaction wrote for a
-    while, that explains whoever read what the key was taken to have begun with.
+    An alternative picks one written value per key as its initial value, and a subset of that value's readers as readers
+    of the initial value. It conflicts with reads of the previously assumed initial value, unless `reads_passing` allows
+    those to have seen intermediate writes.
     """
     by_source: dict[int, dict[int, list[int]]] = {}
     for row, (_, key, source) in enumerate(part.reads.tolist()):
@@ -153,11 +153,11 @@ def _starts(part: ReadsFrom, *, reads_passing: bool) -> Iterator[tuple[Value, Re
 
 
 def _is_start(part: ReadsFrom, source: int, key: int) -> bool:
-    """Whether this wrote what the key is taken to have begun with."""
+    """Return whether `source` wrote the assumed initial value of the key."""
     value = _written(part, source, key)
     return any(same(started, part.keys[key]) and same(held, value) for started, held in part.started_as)
 
 
 def _some(rows: Sequence[int]) -> Iterator[tuple[int, ...]]:
-    """Every choice of at least one of these, all of them first."""
+    """Return all nonempty subsets, largest first."""
     return chain.from_iterable(combinations(rows, size) for size in range(len(rows), 0, -1))

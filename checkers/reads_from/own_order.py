@@ -1,8 +1,8 @@
-"""What is upheld where clocks are so far apart that places in real time lose what each session did one after the other.
+"""Validation of upheld verdicts against session order when clock error hides that order.
 
-With intervals widened by the error of the clocks, two operations of one session may overlap, and an order of places may be
-unable to say that they do not. What such an order refutes is refuted. What it upholds has to be held to the order of each
-session, too: by the order that was found, or by one of the ways in which everything may have been in time.
+Widening intervals by the clock error can make consecutive operations of a session overlap, so real-time order no longer
+implies session order. A refutation stays valid. An upheld verdict must also respect session order, either through its
+witness or through a second check that takes the timestamps as exact.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from ..verdict import Undecided, Upheld, Verdict, finding_of
 
 
 def in_own_order(history: History, verdict: Verdict, check: Callable[[History], Verdict]) -> Verdict:
-    """The verdict, where it is not upheld only because the order of a session was lost.
+    """Return the verdict, or Undecided if it may be upheld only because session order was lost.
 
     Args:
-        history: what was checked.
-        verdict: what was found by places in real time.
-        check: finds it for the same events in another order of time.
+        history: The checked history.
+        verdict: The verdict under the widened real-time order.
+        check: Checks the same events under another real-time order.
     """
     if not isinstance(verdict, Upheld) or history.keeps_own_order:
         return verdict
@@ -35,15 +35,15 @@ def in_own_order(history: History, verdict: Verdict, check: Callable[[History], 
     if isinstance(again, Upheld):
         return again
     return Undecided(
-        "the clocks may be so far apart that nobody can tell whether what each session did one after the other fits in",
+        "the clock error is too large to determine whether a valid order also respects session order",
         **finding_of(verdict, evidence={}),
     )
 
 
 def fits_together(history: History, orders: Iterable[Sequence[int]]) -> bool:
-    """Whether one order of all operations has real time, the order of each session, and these orders. O(n log n).
+    """Return whether one total order extends real-time order, session order and all of `orders`. O(n log n).
 
-    They are orders of the operations on each object, which go by the index of their invocation.
+    Each element of `orders` lists the operations on one object by invocation index.
     """
     operations = {each.invocation: each for each in history.operations if each.outcome is not Kind.FAIL}
     moments = sorted(
@@ -54,7 +54,7 @@ def fits_together(history: History, orders: Iterable[Sequence[int]]) -> bool:
     )
     after: dict[int, list[int]] = {}
     for place, (_, is_end, index) in enumerate(moments):
-        moment = -1 - place  # below the indices of operations
+        moment = -1 - place  # negative, to differ from operation indices
         after.setdefault(moment, []).append(moment - 1)
         before, behind = (index, moment) if is_end else (moment, index)
         after.setdefault(before, []).append(behind)

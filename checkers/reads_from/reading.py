@@ -1,4 +1,4 @@
-"""What checkers of reads and writes share: what their verdicts rest on, and the parts of a history that stay true to it."""
+"""Shared helpers of the reads-from checkers: verdict metadata, counterexample shrinking and explanations."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_of, undecided
 from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, part_of
 
 Find: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
-"""The anomaly of a traced history, where it shows one; the same for the same history."""
+"""A deterministic function that returns an anomaly of a history, or None."""
 
 
 def findings(traced: ReadsFrom, *, checker: str, consistency: str, method: str) -> dict[str, Any]:
-    """What every verdict on a traced history says, as keyword arguments.
+    """Return the keyword arguments common to all verdicts on a history.
 
-    `operations` counts those that took effect as far as anybody knows; the evidence says what was judged of them.
+    `operations` counts the operations known to have taken effect, and `evidence` counts what was checked.
     """
     inside = traced.numbers >= 0
     promoted = int(np.count_nonzero(inside & ~traced.is_definite))
@@ -45,39 +45,38 @@ def findings(traced: ReadsFrom, *, checker: str, consistency: str, method: str) 
 
 
 def taken_for_granted(traced: ReadsFrom) -> tuple[str, ...]:
-    """What a verdict assumes about values that nobody in the history wrote; () where there are none."""
+    """Return notes on the assumptions about values that no operation wrote."""
     return assumed(traced.started_as, int(np.count_nonzero(traced.numbers < 0)))
 
 
 def assumed(started_as: Sequence[tuple[Value, Value]], outside: int) -> tuple[str, ...]:
-    """With what some keys are taken to have begun, and how many values came from outside."""
-    told = [
-        f"{'it' if key is None else f'key {to_json(key)}'} is taken to have begun with {to_json(value)}"
+    """Return notes on the assumed initial values and on the number of externally written values."""
+    phrases = [
+        f"the initial value{'' if key is None else f' of key {to_json(key)}'} is assumed to be {to_json(value)}"
         for key, value in started_as[:3]
     ]
-    more = len(started_as) - len(told)
-    started = ("; ".join([*told, *([f"and {more} more keys likewise"] if more else [])]),) if told else ()
-    came = (f"{outside} of the values that were read came from outside of this history",) if outside else ()
-    return (*started, *came)
+    more = len(started_as) - len(phrases)
+    started = ("; ".join([*phrases, *([f"likewise for {more} more keys"] if more else [])]),) if phrases else ()
+    external = (f"{outside} of the values read are assumed to come from external writes",) if outside else ()
+    return (*started, *external)
 
 
 def not_applicable(problem: NotApplicable, history: History, **about: str) -> Undecided:
-    """Nobody can say who read from whom; the reason names the operations that make it so."""
+    """Return the verdict for a history without a reads-from relation, naming the operations responsible."""
     named = "".join(f"\n  {operation}" for operation in problem.operations)
     return undecided_on(history, f"not applicable: {problem}{named}", **about)
 
 
 def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> Anomaly:
-    """The anomaly as the fewest operations show it: no operation can be left out without its ceasing to be of its kind.
+    """Shrink an anomaly until removing any one operation loses an anomaly of that kind.
 
-    A part of the history holds with every read the write that was read, so that no read of it returns what nobody there
-    wrote. Of what `find` finds in the part, only the kind of the whole counts. The anomaly is that of the part, with the part
-    as its history.
+    Every candidate subhistory is closed under reads-from, so shrinking creates no thin-air reads. The result is the
+    anomaly of the final subhistory, with that subhistory as its `history`.
 
     Args:
-        traced: the history, which shows the anomaly.
-        involved: transactions that show it by themselves; those from outside do not matter.
-        find: finds it.
+        traced: A history that has the anomaly.
+        involved: Transactions that suffice to exhibit it. External writes are ignored.
+        find: Finds the anomaly in a history.
     """
     parts = Parts(traced)
     chosen = frozenset(parts.invocations[each] for each in involved) - {OUTSIDE}
@@ -86,7 +85,7 @@ def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> A
         found = find(traced)
         chosen = frozenset(parts.invocations) - {OUTSIDE}
     if found is None:
-        raise ValueError("a history that shows no anomaly has no part that does")
+        raise ValueError("cannot shrink a history that has no anomaly")
     shown, smaller = found, parts.smaller(chosen)
     while (part := next(smaller, None)) is not None:
         again = parts.find_in(parts.closed(part), find)
@@ -96,13 +95,13 @@ def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> A
 
 
 def with_its_history(traced: ReadsFrom, anomaly: Anomaly) -> Anomaly:
-    """The anomaly with a history of its operations, and of all that they read from."""
+    """Attach a history of the anomaly's operations, closed under reads-from."""
     parts = Parts(traced)
     return replace(anomaly, history=parts.history(parts.closed([each.invocation for each in anomaly.operations])))
 
 
 class Parts:
-    """Parts of a history in which every read has its write; operations go by the index of the event that began them."""
+    """Subhistories that are closed under reads-from. Operations are identified by invocation index."""
 
     def __init__(self, traced: ReadsFrom) -> None:
         self._traced = traced
@@ -112,12 +111,12 @@ class Parts:
         for reader, _, source in traced.reads.tolist():
             if source != INITIAL and self.invocations[source] != OUTSIDE:
                 self._sources.setdefault(self.invocations[reader], set()).add(self.invocations[source])
-        for oddity in traced.oddities:
-            if oddity.writer is not None:
-                self._sources.setdefault(self.invocations[oddity.reader], set()).add(oddity.writer.invocation)
+        for read in traced.oddities:
+            if read.writer is not None:
+                self._sources.setdefault(self.invocations[read.reader], set()).add(read.writer.invocation)
 
     def closed(self, chosen: Collection[int]) -> frozenset[int]:
-        """With all that these read from, and what that read from, and so on."""
+        """Return the closure of `chosen` under reads-from."""
         todo, found = list(chosen), set(chosen)
         while todo:
             new = self._sources.get(todo.pop(), set()) - found
@@ -126,7 +125,7 @@ class Parts:
         return frozenset(found)
 
     def smaller(self, chosen: Collection[int]) -> Iterator[frozenset[int]]:
-        """What is left without one of them: with what it read from, and without that where nobody else read it."""
+        """Yield smaller candidates: each drops one operation, first with and then without the writes only it read."""
         whole = self.closed(chosen)
         for each in sorted(chosen):
             rest = frozenset(chosen) - {each}
@@ -135,7 +134,6 @@ class Parts:
                     yield part
 
     def history(self, chosen: Collection[int]) -> History:
-        """The events of these operations."""
         history = self._traced.history
         pairing = history.pairing
         inside = np.isin(history.columns.index[pairing.invocation], list(chosen))
@@ -143,25 +141,26 @@ class Parts:
         return history.at_rows(rows[rows != ABSENT].tolist())
 
     def find_in(self, chosen: Collection[int], find: Find) -> Anomaly | None:
-        """What is found in a part, None also where a read of it would have lost its write."""
-        rows = [self._rows[each] for each in chosen if each in self._rows]  # one that failed took no part
+        """Return the anomaly of a subhistory, or None if it has none or lacks a write that it reads from."""
+        rows = [self._rows[each] for each in chosen if each in self._rows]  # failed operations have no row
         part = part_of(self._traced, np.array(rows, dtype=np.int64))
         return None if part is None else find(part)
 
 
 def operations_of(traced: ReadsFrom, transactions: Iterable[int]) -> tuple[Operation, ...]:
-    """The operations of these transactions, in the order in which they began; what came from outside is none."""
+    """Return the operations of these transactions in invocation order, omitting external writes."""
     numbers = traced.numbers[sorted({*transactions})]
     return operations_at(traced.history, numbers[numbers >= 0])
 
 
 class Hop(NamedTuple):
-    """One transaction before another; a run of steps in one session, or in real time, is one hop.
+    """An ordering edge between two transactions. Consecutive session or real-time edges are merged.
 
     Attributes:
-        why: so, wr, rw, rb, conflict (a write before the one that a read returned), or a guarantee of sessions.
-        read: the read that is the reason, as a row of `ReadsFrom.reads`; -1 where none is.
-        support: of a conflict, how the write that was passed over came into the past of the reader.
+        why: The kind of edge: so, wr, rw, rb, conflict (ordered before the write that a read returned), or a session
+            guarantee.
+        read: The index in `ReadsFrom.reads` of the read that induces the edge, or -1.
+        support: For a conflict, the causal path from the conflicting write to the reader.
     """
 
     before: int
@@ -172,82 +171,80 @@ class Hop(NamedTuple):
 
 
 def rows_of(traced: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[int]:
-    """The transactions that these hops, their reads and one more read are about."""
+    """Return the transactions that the edges, their reads and the additional `read` involve."""
     reads = [each for each in (read, *(hop.read for hop in hops)) if each >= 0]
     ends = {row for hop in hops for row in (hop.before, hop.after)}
     return sorted(ends.union(*traced.reads[reads][:, (0, 2)].tolist()) - {INITIAL})
 
 
 class Naming:
-    """Names of transactions, of keys and of sessions; operations go by the number of the event that began them."""
+    """Formats transactions, keys and sessions for explanations. Operations are named by invocation index."""
 
     def __init__(self, traced: ReadsFrom) -> None:
         self.traced = traced
 
     def node(self, row: int) -> Any:
-        """The invocation index of a transaction; a name of its own for one from outside."""
+        """Return the graph vertex of a transaction: its invocation index, or a label for an external write."""
         if self.traced.numbers[row] < 0:
             return f"outside {row - int((self.traced.numbers >= 0).sum()) + 1}"
         return int(self.traced.invocations[row])
 
     def name(self, row: int) -> str:
-        """What sentences call a transaction."""
         node = self.node(row)
-        return f"a write outside of this history ({node})" if isinstance(node, str) else f"#{node}"
+        return f"an external write ({node})" if isinstance(node, str) else f"#{node}"
 
     def key(self, read: int) -> str:
-        """` of key "x"`, of a row of the reads; nothing where there is only one."""
+        """Return ` of key "x"` for a read, or an empty string if the history has no keys."""
         key = self.traced.keys[int(self.traced.reads[read, 1])]
         return "" if key is None else f" of key {to_json(key)}"
 
     def session(self, row: int) -> str:
-        """The session of a transaction."""
         return to_json(self.traced.sessions[int(self.traced.session[row])])
 
     def follows(self, before: int, after: int) -> str:
-        """That one transaction comes after another in their session."""
+        """Describe a session-order edge."""
         return f"{self.name(after)} comes after {self.name(before)} in session {self.session(after)}"
 
     def returned(self, before: int, after: int, read: int) -> str:
-        """That a read of one transaction returned what another wrote."""
+        """Describe a reads-from edge."""
         return f"{self.name(after)} read the value{self.key(read)} that {self.name(before)} wrote"
 
     def introduction(self, rows: Sequence[int]) -> list[str]:
-        """How a story begins: what these transactions are, and why those count that nobody completed."""
+        """Return the opening lines, which list the transactions and say why the indeterminate ones count."""
         pending = (row for row in rows if self.traced.numbers[row] >= 0 and not self.traced.is_definite[row])
         return [
             *(f"#{each.invocation} is {each}" for each in operations_of(self.traced, rows)),
-            *(f"{self.name(row)} was not completed; it did take effect, since its value was read" for row in pending),
+            *(f"{self.name(row)} is indeterminate, but it took effect because its value was read" for row in pending),
         ]
 
     def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
-        """These transactions, introduced, and what is said of them; each hop of its graph comes with its reason."""
+        """Build an anomaly from its transactions, its explanation lines, and its edges with their reasons."""
         edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.why, why) for hop, why in hops)
         return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), edges=edges)
 
 
 def proven(traced: ReadsFrom, upheld: Upheld) -> Verdict:
-    """The verdict, unless nobody was told a value, so that nothing could have been wrong."""
+    """Return `upheld`, or a vacuous verdict if no completed operation read a value."""
     if np.any(traced.is_definite[traced.reads[:, 0]]):
         return upheld
     return vacuous(upheld, why_nothing_is_proven(traced.history.operations))
 
 
 def why_nothing_is_proven(operations: Sequence[Operation]) -> str:
-    """What was missing, where nothing that was observed could have been wrong."""
+    """Return the reason why a check of these operations is vacuous."""
     outcomes_of = Counter(operation.outcome for operation in operations)
     number = "the only operation" if len(operations) == 1 else f"none of the {len(operations)} operations"
     if outcomes_of[Kind.OK]:
-        missing = "nobody read anything, so no answer could have been wrong"
+        missing = "no operation read a value, so no result could have been wrong"
     elif not operations:
         missing = "there is no operation"
     elif outcomes_of[Kind.FAIL]:
         missing = f"{number} {'failed' if len(operations) == 1 else 'succeeded'}"
     else:
-        missing = f"{number} got {'no' if len(operations) == 1 else 'an'} answer"
+        missing = f"{number} got {'no' if len(operations) == 1 else 'a'} response"
     return f"nothing was proven: {missing}"
 
 
 def vacuous(upheld: Upheld, reason: str) -> Undecided:
-    """What becomes of a verdict that could have been no other one."""
+    """Convert an upheld verdict that could not have failed into a vacuous Undecided."""
     return Undecided(reason, is_vacuous=True, **finding_of(upheld))

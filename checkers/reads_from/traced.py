@@ -1,4 +1,4 @@
-"""What tracing the reads of a history finds, the words for it, and how to take a part of it without tracing anew."""
+"""The `ReadsFrom` relation, its related types, and its restriction to a subset of transactions."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from ...histories.pairing import operations
 from ...histories.values import Value
 
 INITIAL: Final = -1
-"""The source of a read that returned what was there at first."""
+"""The source of a read that returned the initial value."""
 OUTSIDE: Final = -1
-"""In place of an operation of the history."""
+"""The invocation index of an external write."""
 NEVER: Final = int(np.iinfo(np.int64).max)
 
 Numbers: TypeAlias = npt.NDArray[np.int64]
@@ -32,18 +32,18 @@ _OF_MAPS: Final = frozenset({"get", "put", "delete"})
 
 
 NO_CLOCK: Final = (
-    "the times come from several clocks of unknown error, so nobody knows what came first. "
-    "Say in the header how far the clocks may be apart (clock_error_ns)"
+    "the timestamps come from several clocks with unknown error, so real-time order is unknown. "
+    "Set the maximum clock error in the header (clock_error_ns)"
 )
 
 
 def absence_is_start(history: History) -> bool:
-    """Whether a cell that holds null reads as it did at first: a key of a map that was deleted does, a register does not."""
+    """Return whether writing null restores the initial value, as it does for a map key but not for a register."""
     return not _OF_MAPS.isdisjoint(history.columns.actions)
 
 
 class NotApplicable(Exception):
-    """Nobody can say who read from whom; `operations` are those that make it so."""
+    """The reads-from relation cannot be determined; `operations` are the operations responsible."""
 
     def __init__(self, reason: str, operations: tuple[Operation, ...] = ()) -> None:
         super().__init__(reason)
@@ -51,14 +51,16 @@ class NotApplicable(Exception):
 
 
 class Oddity(NamedTuple):
-    """A read that no write of another transaction explains.
+    """A read that matches no final write of another transaction.
 
     Attributes:
-        kind: `thin-air` (nobody wrote it), `aborted` (by an operation that failed), `intermediate` (overwritten by its own
-            transaction), `internal` (not what the reader itself had written or read before) or `future` (what it wrote later).
-        reader: the transaction whose read it is.
-        key, value: what was read.
-        writer: the operation that wrote it, where one did.
+        kind: `thin-air` (never written), `aborted` (written by a failed operation), `intermediate` (overwritten within
+            the writing transaction), `internal` (contradicts the reader's earlier write or read) or `future` (written
+            later by the reader).
+        reader: The reading transaction.
+        key: The key read.
+        value: The value read.
+        writer: The operation that wrote the value, if any.
     """
 
     kind: OddKind
@@ -70,23 +72,27 @@ class Oddity(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class ReadsFrom:
-    """A history of reads and writes; transactions are numbered in the order in which they began.
+    """A history with its reads-from relation. Transactions are numbered in invocation order.
 
-    Values that came from outside (see `reads_from`) are writes of transactions of their own, which come after all others
-    and are no operations; each is in a session of its own, and comes before nothing and after nothing.
+    Each external write (see `reads_from`) is an extra transaction, numbered after the real ones. It has its own session
+    and is unordered in real time.
 
     Attributes:
-        history: where it comes from.
-        numbers: of each transaction, its number among the operations of the history; -1 for one from outside.
-        sessions: the names of sessions, None for those from outside; `session` is the number of each transaction's.
-        is_definite: whether it completed; otherwise it was promoted, or came from outside.
-        began, ended: its places in real-time order; `ended` is NEVER for one that is not definite.
-        keys: what key numbers stand for.
-        writes: rows (transaction, key): what it wrote in the end, each key once.
-        reads: rows (transaction, key, source): what it read of others, in its order; a source is a transaction or INITIAL.
-        oddities: reads that no write of another transaction explains; they are not among `reads`.
-        started_as: what keys must have held at first, where that was left open and somebody read it.
-        fixed: the numbers of keys of which nobody wrote that value, and somebody surely read it: they began with no other one.
+        history: The underlying history.
+        numbers: The operation index of each transaction, or -1 for an external write.
+        sessions: The session names, with None for external writes.
+        session: The index in `sessions` of each transaction.
+        is_definite: Whether each transaction completed. The others are promoted or external.
+        began: The position of each invocation in real-time order.
+        ended: The position of each completion, or NEVER if the transaction is not definite.
+        keys: The key for each key index.
+        writes: Rows (transaction, key), one for the final write of each key.
+        reads: Rows (transaction, key, source) for the reads of other transactions' writes, in program order. The source
+            is a transaction or INITIAL.
+        read_anomalies: The reads that match no final write of another transaction. They are not in `reads`.
+        started_as: The (key, value) pairs inferred from reads if the initial state is unknown.
+        fixed: The indices of keys whose initial value is certain: a completed read returned it and no operation wrote
+            it.
     """
 
     history: History
@@ -108,55 +114,52 @@ class ReadsFrom:
 
     @cached_property
     def by_session(self) -> Numbers:
-        """All transactions, session by session, each session in its order."""
+        """All transactions, sorted by session and then by session order."""
         return sorted_by(self.session)
 
     @cached_property
     def position(self) -> Numbers:
-        """Of each transaction, its place in its session, from 0."""
+        """The 0-based position of each transaction in its session."""
         return positions(self.session, self.by_session)
 
     @cached_property
     def invocations(self) -> Numbers:
-        """Of each transaction, the index of the event that began it; OUTSIDE for those from outside."""
+        """The index of each transaction's invocation event, or OUTSIDE for an external write."""
         begins = self.history.columns.index[self.history.pairing.invocation]
         return np.where(self.numbers < 0, OUTSIDE, begins[self.numbers])
 
     def operation(self, transaction: int) -> Operation:
-        """The operation that a transaction is; not for one from outside."""
+        """Return the operation of a transaction, which must not be an external write."""
         return operation_at(self.history, int(self.numbers[transaction]))
 
 
 def positions(chain: Numbers, by_chain: Numbers) -> Numbers:
-    """The place of each row in its chain; `by_chain` has them chain by chain."""
+    """Return the position of each row in its chain. `by_chain` lists the rows sorted by chain."""
     position = np.empty(len(chain), dtype=np.int64)
     position[by_chain] = np.arange(len(chain)) - beginnings(chain)
     return position
 
 
 def beginnings(chain: Numbers) -> Numbers:
-    """Where the chain of each row begins, when they stand chain by chain."""
+    """Return, for rows sorted by chain, the offset at which each row's chain starts."""
     counts = np.bincount(chain)
     return np.repeat(np.cumsum(counts) - counts, counts)
 
 
 def operation_at(history: History, number: int) -> Operation:
-    """The operation of that number."""
     return operations_at(history, np.array([number]))[0]
 
 
 def operations_at(history: History, numbers: Numbers) -> tuple[Operation, ...]:
-    """The operations of these numbers."""
-    if len(history) <= 200:  # to make all of them once costs less than to make a few again and again
+    if len(history) <= 200:  # for a short history, building all operations once is cheaper
         return tuple(history.operations[number] for number in numbers.tolist())
     return operations(history.columns, history.pairing.take(numbers))
 
 
 def part_of(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
-    """What tracing finds when all but these transactions are struck; None where a read lost its write by it.
+    """Restrict the relation to the chosen transactions, or return None if a read would lose its write.
 
-    What came from outside is still there where somebody reads it. The history is the whole one, and so are the places in
-    real time. O(n) for a history of n transactions.
+    External writes stay if they are still read. The result keeps the whole history and its real-time positions. O(n).
     """
     inside = traced.numbers < 0
     inside[chosen] = True
@@ -183,13 +186,13 @@ def part_of(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
         reads=np.stack((place[reads[:, 0]], key[len(writes) :], source), axis=1),
         fixed=frozenset(at for at, key in enumerate(keys.tolist()) if key in traced.fixed),
         oddities=tuple(
-            oddity._replace(reader=int(place[oddity.reader])) for oddity in traced.oddities if place[oddity.reader] >= 0
+            read._replace(reader=int(place[read.reader])) for read in traced.oddities if place[read.reader] >= 0
         ),
     )
 
 
 def _counts(traced: ReadsFrom, inside: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
-    """Which of these took effect as far as they tell: what nobody completed did where one that counts has read from it."""
+    """Return which transactions in `inside` took effect: the completed ones and, transitively, their sources."""
     reader, _, source = traced.reads[traced.reads[:, 2] >= 0].T
     counts = inside & traced.is_definite
     while True:

@@ -1,4 +1,4 @@
-"""Every read traced to its write, one operation after the other, and all that can be said of those that have none."""
+"""Inference of the reads-from relation, and classification of the reads that match no write."""
 
 from __future__ import annotations
 
@@ -32,20 +32,19 @@ from .transactions import trace_transactions
 
 
 def reads_from(history: History, *, outside: Outside = "nothing") -> ReadsFrom:
-    """Trace every read of a history to its write. O(n) for n reads and writes; the history keeps what was found.
+    """Match every read to its write, in O(n) for n reads and writes. The result is cached on the history.
 
     Args:
-        history: of reads and writes, or of transactions of both.
-        outside: what a value may be that no operation left there for others to read: `nothing`: it is an oddity, unless it is
-            what the header says that cells begin with (null, when it says nothing); `start`: the key began with it, so that
-            a second such value of a key is an oddity; `anything`: an operation outside of this history wrote it, at any time,
-            as in an excerpt. A value that somebody did leave there is taken to be from him, and may have been there before,
-            too: see `excuses`.
+        history: Reads and writes, or transactions of them.
+        outside: How to treat a value that no operation wrote. `nothing`: it is a read anomaly unless it is the header's
+            initial value (null by default). `start`: it is the key's initial value, so a second such value is a read
+            anomaly. `anything`: an external client wrote it at an unknown time, as in an excerpt. A value that an
+            operation wrote is always attributed to that operation; `assumptions` covers the other possibilities.
 
     Raises:
-        NotApplicable: an operation that is neither a read nor a write; a value that was read, and that two transactions
-            wrote, or one wrote and that was there at first, too; a cas that was refused.
-        MalformedHistory: it is no history, or a transaction is no list of reads and writes.
+        NotApplicable: An operation is neither a read nor a write, a cas was rejected, or a read matches two writes or
+            both a write and the initial value.
+        MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
     known: dict[Outside, ReadsFrom | NotApplicable] = vars(history).setdefault("reads_from", {})
     if outside not in known:
@@ -67,18 +66,19 @@ def _traced(history: History, outside: Outside) -> ReadsFrom:
 
 
 def trace_operations(history: History, outside: Outside) -> ReadsFrom:
-    """What `reads_from` finds, one operation after the other: the definition, and the way for all that is not plain."""
+    """Infer reads-from one operation at a time. This is the general algorithm and the reference for the fast paths."""
     return _Tracing(history, outside).result()
 
 
 class Footprint(NamedTuple):
-    """One operation on its way; keys and values are codes.
+    """The read set and write set of one operation. Keys and values are interned codes.
 
     Attributes:
-        number: among the operations of the history.
-        reads: of others, in order, as (key, value).
-        writes: the last one of each key; `overwritten` the earlier ones.
-        internal: reads that contradict what the transaction itself had written or read before.
+        number: The index of the operation in the history.
+        reads: The (key, value) pairs read from other transactions, in order.
+        writes: The final value written to each key.
+        overwritten: The intermediate writes.
+        internal: The reads that contradict the transaction's own earlier writes or reads.
     """
 
     number: int
@@ -89,15 +89,17 @@ class Footprint(NamedTuple):
 
 
 class _Tracing:
-    """One history, traced operation by operation."""
+    """The state of the general reads-from inference for one history."""
 
     def __init__(self, history: History, outside: Outside) -> None:
         self.history, self.outside = history, outside
         self.table = Table()
-        for value in history.columns.values:  # so that codes are those of the columns
+        for value in history.columns.values:  # use the same codes as the columns
             self.table.code(value)
         self.null = self.table.code(None)
-        self.untold = self.null if history.header.nil_read == "unknown" else ABSENT  # what a read of nothing returns
+        self.untold = (
+            self.null if history.header.nil_read == "unknown" else ABSENT
+        )  # a result that carries no information
         initial = history.header.initial
         self.initial = self.null if isinstance(initial, Missing) else self.table.code(initial)
         self.absent = self.initial if absence_is_start(history) else self.null
@@ -123,7 +125,7 @@ class _Tracing:
         self.fixed: set[int] = set()
         self.from_outside: dict[tuple[int, int], int] = {}
 
-    # --- what every operation read and wrote
+    # --- read sets and write sets
 
     def _transactions(self) -> Iterator[Footprint]:
         columns, pairing = self.history.columns, self.history.pairing
@@ -139,8 +141,8 @@ class _Tracing:
         for number, (action, key, argument, result) in enumerate(rows):
             name = names[action]
             if name in READS:
-                told = self.is_ok[number] and result != self.untold
-                yield Footprint(number, reads=((key, result),) if told else ())
+                has_result = self.is_ok[number] and result != self.untold
+                yield Footprint(number, reads=((key, result),) if has_result else ())
             elif name in WRITES:
                 yield Footprint(number, writes={key: self._left(argument)})
             elif name == "delete":
@@ -153,33 +155,33 @@ class _Tracing:
                 raise NotApplicable(f"{name} is neither a read nor a write", (self._operation(number),))
 
     def _left(self, value: int) -> int:
-        """What a cell reads as where this was written."""
+        """Return the value that a read returns after `value` is written."""
         return self.absent if value in {ABSENT, self.null} else value
 
     def _cas(self, number: int, key: int, argument: int, result: int) -> Footprint:
-        """Where it took effect, it has read the one value and written the other."""
+        """Treat a cas that took effect as a read of the old value and a write of the new one."""
         if self.is_failed[number]:
             return Footprint(number)
         if self.is_ok[number] and self._value(result) is not True:
-            raise NotApplicable("a cas that was refused saw a value that it does not tell", (self._operation(number),))
+            raise NotApplicable("a rejected cas does not report the value that it read", (self._operation(number),))
         match self._value(argument):
             case (old, new):
                 return Footprint(number, ((key, self.table.code(old)),), {key: self._left(self.table.code(new))})
             case other:
-                raise self._malformed(number, f"cas takes a pair of values, and {to_json(other)} is none")
+                raise self._malformed(number, f"cas takes a pair [old, new], got {to_json(other)}")
 
     def _txn(self, number: int, argument: int, result: int) -> Footprint:
-        """An ok one tells what it read; of another one only the writes are known."""
-        tells = self.is_ok[number] and result != ABSENT
+        """Return the footprint of a transaction. Reads are known only if it completed with ok."""
+        has_result = self.is_ok[number] and result != ABSENT
         reads, writes = list[tuple[int, int]](), dict[int, int]()
         overwritten, internal = list[tuple[int, int]](), list[tuple[int, int]]()
         seen: dict[int, int] = {}
-        for is_write, key, value in self._steps(number, result if tells else argument):
+        for is_write, key, value in self._steps(number, result if has_result else argument):
             if is_write:
                 if key in writes:
                     overwritten.append((key, writes[key]))
                 writes[key] = value
-            elif not tells or value == self.untold:
+            elif not has_result or value == self.untold:
                 continue
             elif writes.get(key, seen.setdefault(key, value)) != value:
                 internal.append((key, value))
@@ -194,15 +196,13 @@ class _Tracing:
                 case ("r" | ":r" | "w" | ":w" as kind, key, value):
                     yield kind in {"w", ":w"}, ABSENT if key is None else self.table.code(key), self.table.code(value)
                 case _:
-                    told = (
-                        f'a transaction is made of ["r", key, value] and ["w", key, value]; {to_json(step)} is neither'
-                    )
-                    raise self._malformed(number, told)
+                    expected = 'a transaction step must be ["r", key, value] or ["w", key, value]'
+                    raise self._malformed(number, f"{expected}, got {to_json(step)}")
 
-    # --- which write every read returned
+    # --- matching reads to writes
 
     def result(self) -> ReadsFrom:
-        """What was found; an operation that nobody completed is promoted when one that counts has read from it."""
+        """Build the relation, promoting each indeterminate operation that an effective operation read from."""
         todo = deque(number for number, is_ok in enumerate(self.is_ok) if is_ok)
         counted = set(todo)
         traced: dict[int, list[tuple[int, int]]] = {}
@@ -221,29 +221,29 @@ class _Tracing:
         return self._built(sorted(counted), traced)
 
     def _source(self, number: int, key: int, value: int) -> int | None:
-        """The operation that wrote what was read there, INITIAL, or one from outside (below INITIAL); None for an oddity."""
+        """Return the source of a read: an operation, INITIAL, an external write (below INITIAL), or None if anomalous."""
         written = key, value
-        finals, passing = self.writers.get(written, []), self.overwriters.get(written, [])
-        left = finals if self.outside != "nothing" else dict.fromkeys((*finals, *passing))
+        finals, intermediates = self.writers.get(written, []), self.overwriters.get(written, [])
+        left = finals if self.outside != "nothing" else dict.fromkeys((*finals, *intermediates))
         others = [each for each in left if each != number]
-        was_there = self.outside == "nothing" and value == self.initial
-        if len(others) + was_there > 1:
+        is_initial = self.outside == "nothing" and value == self.initial
+        if len(others) + is_initial > 1:
             raise self._ambiguous(number, written, others)
-        if was_there:
+        if is_initial:
             return INITIAL
         if others and others[0] in finals:
             return others[0]
-        if self.outside == "anything" and not (finals or passing):
+        if self.outside == "anything" and not (finals or intermediates):
             return INITIAL - 1 - self.from_outside.setdefault(written, len(self.from_outside))
         if self.outside == "start" and self.started_as.setdefault(key, value) == value:
-            if self.is_ok[number] and not (finals or passing):
+            if self.is_ok[number] and not (finals or intermediates):
                 self.fixed.add(key)
             return INITIAL
         self.oddities.append(self._oddity(number, key, value))
         return None
 
     def _oddity(self, number: int, key: int, value: int) -> tuple[OddKind, int, int, int, int | None]:
-        """What is odd about a value that nobody left there for others to read."""
+        """Classify a read that matches no final write of another transaction."""
         written = key, value
         writers = (*self.writers.get(written, ()), *self.overwriters.get(written, ()))
         if (other := next((each for each in writers if each != number), None)) is not None:
@@ -258,15 +258,17 @@ class _Tracing:
         key, value = self._value(written[0]), to_json(self._value(written[1]))
         what = value if key is None else f"{value} of key {to_json(key)}"
         why = (
-            f"{len(writers)} operations wrote {what}" if len(writers) > 1 else f"{what} was written, and there at first"
+            f"{len(writers)} operations wrote {what}"
+            if len(writers) > 1
+            else f"{what} is both written and the initial value"
         )
         return NotApplicable(
-            f"{why}, and nobody can say which one was read: values must be unique",
+            f"{why}, so the source of a read is ambiguous: written values must be unique",
             tuple(self._operation(number) for number in [*writers[:3], reader]),
         )
 
     def _built(self, counted: Sequence[int], traced: Mapping[int, Sequence[tuple[int, int]]]) -> ReadsFrom:
-        """With transactions, sessions and keys numbered anew."""
+        """Build a `ReadsFrom` with renumbered transactions, sessions and keys."""
         pairing, sessions, keys = self.history.pairing, Table(), Table()
         place = {number: at for at, number in enumerate(counted)} | {INITIAL: INITIAL}
         place |= {INITIAL - 1 - each: len(counted) + each for each in range(len(self.from_outside))}
@@ -307,7 +309,7 @@ class _Tracing:
         for session, process in zip(columns.session[begins].tolist(), columns.process[begins].tolist(), strict=True):
             yield columns.processes[process] if session == ABSENT else columns.sessions[session]
 
-    # --- words
+    # --- helpers
 
     def _value(self, code: int) -> Value:
         return None if code == ABSENT else self.table.values[code]

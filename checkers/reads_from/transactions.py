@@ -1,4 +1,4 @@
-"""Transactions of reads and writes traced all at once, where every read has its write: the fast way for long histories."""
+"""Vectorized fast path that infers reads-from for transactions, if each read matches exactly one write."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ _IS_WRITE: Final = {"r": False, ":r": False, "w": True, ":w": True}
 
 
 def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
-    """What `reads_from` finds, by sorting, O(n log n) for n reads and writes; None where something asks for a closer look.
+    """Return the reads-from relation in O(n log n), or None if the history needs the general algorithm.
 
-    That is a key or a value that is no number, string or null, a transaction that contradicts itself, and a read for which
-    there is no write that stood, or more than one.
+    The general algorithm is needed for keys or values other than numbers, strings and null, for internally inconsistent
+    transactions, and for reads that do not match exactly one final write.
     """
     columns, pairing = history.columns, history.pairing
     if history.header.nil_read == "unknown" or [columns.actions[each] for each in _asked(history)] != ["txn"]:
@@ -33,31 +33,31 @@ def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
     begins, ends = pairing.invocation, pairing.completion
     kind = np.where(ends == ABSENT, CODES[Kind.INFO], columns.kind[ends])
     is_ok = kind == CODES[Kind.OK]
-    tells = is_ok & (columns.value[ends] != ABSENT)
+    has_result = is_ok & (columns.value[ends] != ABSENT)
     inside = np.flatnonzero(kind != CODES[Kind.FAIL])
-    code = np.where(tells, columns.value[ends], columns.value[begins])[inside]
+    code = np.where(has_result, columns.value[ends], columns.value[begins])[inside]
     initial = history.header.initial
     steps = _Steps.of(columns.values, code, None if isinstance(initial, Missing) else initial)
     if steps is None:
         return None
-    steps = steps.take(np.flatnonzero(steps.is_write | tells[inside][steps.transaction]))
+    steps = steps.take(np.flatnonzero(steps.is_write | has_result[inside][steps.transaction]))
     found = steps.of_others()
     if found is None:
         return None
     first, final, reads = found
-    was_there = (steps.value[reads] == steps.initial) & (outside == "nothing")
+    is_initial = (steps.value[reads] == steps.initial) & (outside == "nothing")
     writes = np.flatnonzero(steps.is_write)
     times, found_write = writes_of((steps.key[reads], steps.value[reads]), (steps.key[writes], steps.value[writes]))
-    if not np.all(times + was_there == 1):
+    if not np.all(times + is_initial == 1):
         return None
-    write = writes[found_write[~was_there]]
+    write = writes[found_write[~is_initial]]
     reader, writer = steps.transaction[reads], steps.transaction[write]
-    stood = np.zeros(len(steps.key), dtype=np.bool_)
-    stood[final] = True
-    if not np.all(stood[write]) or np.any(writer == reader[~was_there]):
+    is_final = np.zeros(len(steps.key), dtype=np.bool_)
+    is_final[final] = True
+    if not np.all(is_final[write]) or np.any(writer == reader[~is_initial]):
         return None
     source = np.full(len(reads), INITIAL)
-    source[~was_there] = inside[writer]
+    source[~is_initial] = inside[writer]
     counts = is_ok.copy()
     counts[inside[writer]] = True
     first = first[counts[inside[steps.transaction[first]]]]
@@ -72,20 +72,21 @@ def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
 
 
 def _asked(history: History) -> list[int]:
-    """What clients asked for, as codes of actions."""
+    """Return the codes of the invoked actions."""
     columns = history.columns
     return np.flatnonzero(np.bincount(columns.action[history.pairing.invocation])).tolist()
 
 
 @dataclass(frozen=True, eq=False)
 class _Steps:
-    """The reads and writes of all transactions, in order.
+    """The reads and writes of all transactions, in order, as columns.
 
     Attributes:
-        transaction: which one's each is.
-        key, value: as codes.
-        keys: what the codes of keys stand for.
-        initial: the code of what keys hold at first.
+        transaction: The transaction of each step.
+        key: The key code of each step.
+        value: The value code of each step.
+        keys: The key for each key code.
+        initial: The code of the initial value.
     """
 
     transaction: Numbers
@@ -97,29 +98,28 @@ class _Steps:
 
     @classmethod
     def of(cls, values: Sequence[Value], codes: npt.NDArray[np.int32], initial: Value) -> _Steps | None:
-        """The transactions of these codes; None where one is not plain."""
+        """Decode the transactions with these value codes, or return None if one is unsuitable for the fast path."""
         transactions: list[Any] = [values[code] for code in codes.tolist()]
         if ABSENT in codes or not {*map(type, transactions)} <= {tuple}:
             return None
         steps = list(chain.from_iterable(transactions))
         if not {*map(type, steps)} <= {tuple} or not {*map(len, steps)} <= {3}:
             return None
-        kinds, keys, told = (itemgetter(at) for at in range(3))
-        types = {type(initial), *map(type, map(keys, steps)), *map(type, map(told, steps))}
+        kinds, keys, step_value = (itemgetter(at) for at in range(3))
+        types = {type(initial), *map(type, map(keys, steps)), *map(type, map(step_value, steps))}
         if not types <= PLAIN or not {*map(kinds, steps)} <= _IS_WRITE.keys():
             return None
-        key_codes, value_codes = _coded(map(keys, steps)), _coded(chain([initial], map(told, steps)))
+        key_codes, value_codes = _coded(map(keys, steps)), _coded(chain([initial], map(step_value, steps)))
         return cls(
             transaction=np.repeat(np.arange(len(codes)), np.fromiter(map(len, transactions), np.int64, len(codes))),
             is_write=np.fromiter(map(_IS_WRITE.__getitem__, map(kinds, steps)), np.bool_, len(steps)),
             key=np.fromiter(map(key_codes.__getitem__, map(keys, steps)), np.int64, len(steps)),
-            value=np.fromiter(map(value_codes.__getitem__, map(told, steps)), np.int64, len(steps)),
+            value=np.fromiter(map(value_codes.__getitem__, map(step_value, steps)), np.int64, len(steps)),
             keys=[*key_codes],
             initial=0,
         )
 
     def take(self, chosen: Numbers) -> _Steps:
-        """Some of them."""
         return _Steps(
             self.transaction[chosen],
             self.is_write[chosen],
@@ -130,9 +130,10 @@ class _Steps:
         )
 
     def of_others(self) -> tuple[Numbers, Numbers, Numbers] | None:
-        """What others see and what was read of others; None where a transaction contradicts what it wrote or read before.
+        """Return the indices of the first writes, final writes and external reads per transaction and key.
 
-        The first write of each key in each transaction, the last one, and the reads of keys that it had not written.
+        An external read is a read of a key that the transaction has not written yet. Returns None if a transaction
+        contradicts its own earlier write or read.
         """
         group = self.transaction * len(self.keys) + self.key
         by_group = np.argsort(group, kind="stable")
@@ -153,7 +154,7 @@ class _Steps:
 
 
 def _coded(names: Any) -> dict[Value, int]:
-    """Different names with a number each, in order."""
+    """Number the distinct names in order of first occurrence."""
     codes = dict.fromkeys(names, 0)
     for number, name in enumerate(codes):
         codes[name] = number

@@ -1,1 +1,1 @@
-"""Whether one order of all operations explains what every client saw: sequential consistency and its kin."""
+"""Checkers for sequential consistency, causal memory, PRAM, slow memory and total message order."""

@@ -1,4 +1,4 @@
-"""Why there is no order that keeps sessions, in words: each way to order the writes leads in a circle."""
+"""Explanations for violations of sequential consistency: every order of the writes leads to a cycle."""
 
 from __future__ import annotations
 
@@ -11,27 +11,27 @@ from .scheduling import Deadlock, Dependency
 
 
 def involved(deadlock: Deadlock) -> list[int]:
-    """The transactions that show it by themselves; of many that follow each other in a session, the first and the last."""
+    """Return the transactions that suffice to exhibit the deadlock, omitting the interior of session-order paths."""
     waits = [item for each in deadlock.proof() for item in each.waits.items() if item[1].why != "session"]
     return sorted({row for waiting, wait in waits for row in (waiting, *wait.others, *wait.supposed)})
 
 
 def tell(traced: ReadsFrom, deadlock: Deadlock) -> Anomaly:
-    """The anomaly. Its story names operations by the number of the event that began them."""
-    proof, teller = deadlock.proof(), _Teller(traced)
+    """Return the anomaly for a deadlock. Operations are named by the index of their invocation event."""
+    proof, explainer = deadlock.proof(), _Teller(traced)
     rows = sorted({row for each in proof for row in (*each.waits, *each.early)})
-    opening = "No order of these operations keeps the order of each session and explains what was read."
-    story = (opening, *teller.introduction(rows), *(line for each in proof for line in teller.circle(each)))
-    return Anomaly("no-single-order", story, operations_of(traced, rows))
+    opening = "No order of these operations respects session order and explains all reads."
+    lines = (opening, *explainer.introduction(rows), *(line for each in proof for line in explainer.circle(each)))
+    return Anomaly("no-single-order", lines, operations_of(traced, rows))
 
 
 class _Teller(Naming):
     def circle(self, deadlock: Deadlock) -> Iterator[str]:
         if deadlock.early:
             early, late = self.names(deadlock.early, "and"), self.names(deadlock.late, "and")
-            yield f"With {early} before {late}, none of these could be the first:"
+            yield f"With {early} before {late}, none of these can come first:"
         else:
-            yield "None of these can be the first:"
+            yield "None of these can come first:"
         for waiting, wait in deadlock.waits.items():
             yield f"  {self.name(waiting)} comes after {self.names(wait.others, 'or')}{self.reason(waiting, wait)}"
 
@@ -46,5 +46,5 @@ class _Teller(Naming):
                 return f", which read {value} that {self.name(waiting)} overwrites"
         return ", as shown above"
 
-    def names(self, rows: Sequence[int], joint: str) -> str:
-        return f" {joint} ".join(map(self.name, rows))
+    def names(self, rows: Sequence[int], conjunction: str) -> str:
+        return f" {conjunction} ".join(map(self.name, rows))

@@ -1,4 +1,7 @@
-"""Sequential consistency (Lamport, 1979), of all keys together and of each by itself: one order for everybody, that keeps sessions."""
+"""Entry point for sequential consistency (Lamport 1979), over all keys or per key.
+
+A history is sequentially consistent if one total order respects session order and explains every read.
+"""
 
 from __future__ import annotations
 
@@ -25,28 +28,28 @@ PER_KEY: Final = "sequential.per-key"
 
 @dataclass(frozen=True)
 class Serialisation:
-    """The witness: an order of all transactions, or one for each key. They go by their numbers in `ReadsFrom`."""
+    """The witness: one order of all transactions, or one per key, as transaction indices in `ReadsFrom`."""
 
     sequences: Sequence[Sequence[int]]
     per_key: bool
     outside: Outside
 
     def recheck(self, history: History) -> None:
-        """Replay each order. O(n).
+        """Validate each order by replaying it. O(n).
 
         Raises:
-            NoWitness: one leaves something out, breaks a session, or does not explain a read.
+            InvalidWitness: An order is incomplete, violates session order or does not explain a read.
         """
         traced = reads_from(history, outside=self.outside)
         parts = list(_parts(traced, per_key=self.per_key))
         if traced.oddities or [*map(sorted, self.sequences)] != [*map(sorted, parts)]:
-            raise NoWitness("the orders are not those of all operations, or no write explains one of the reads")
+            raise NoWitness("the orders do not cover all operations, or a read matches no write")
         for order, part in zip(self.sequences, parts, strict=True):
             done, held = set[int | None]({None}), dict[int, int]()
             for each in order:
                 previous, reads, writes = part[each]
                 if previous not in done or any(held.get(key, INITIAL) != source for key, source in reads):
-                    raise NoWitness(f"{each} is not possible where it stands")
+                    raise NoWitness(f"{each} is invalid at its position in the order")
                 done.add(each)
                 held |= dict.fromkeys(writes, each)
 
@@ -54,10 +57,10 @@ class Serialisation:
 def decide(
     history: History, ids: Sequence[str], *, outside: Outside = "nothing", steps_max: int | None = None
 ) -> dict[str, Verdict]:
-    """The verdict on each of these models; by default a search takes a million steps, and 50 more for each operation.
+    """Return the verdict for each model in `ids`. The default step limit is 1,000,000 plus 50 per operation.
 
     Raises:
-        MalformedHistory: the history cannot be paired, or a transaction is no list of reads and writes.
+        MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
     try:
         traced = reads_from(history, outside=outside)
@@ -71,28 +74,28 @@ def _about(name: str) -> dict[str, str]:
 
 
 def _verdict(traced: ReadsFrom, name: str, outside: Outside, steps_max: int) -> Verdict:
-    about, per_key = findings(traced, **_about(name)), name == PER_KEY
+    metadata, per_key = findings(traced, **_about(name)), name == PER_KEY
     search = partial(_orders, per_key=per_key, steps_max=steps_max)
 
-    def shown(part: ReadsFrom) -> Anomaly | None:
+    def find_anomaly(part: ReadsFrom) -> Anomaly | None:
         return odd(part) or (tell(part, found) if isinstance(found := search(part), Deadlock) else None)
 
     anomaly = odd(traced)
     if anomaly is None:
         found = search(traced)
         if isinstance(found, list):
-            return proven(traced, Upheld(Serialisation(found, per_key, outside), **about))
+            return proven(traced, Upheld(Serialisation(found, per_key, outside), **metadata))
         if not per_key and (simpler := _refuting_less(traced, outside, steps_max)) is not None:
-            return Refuted(simpler, **about)
+            return Refuted(simpler, **metadata)
         if found is None:
-            return Undecided(f"no order was found in {steps_max:,} steps; --steps allows more", **about)
-        anomaly = minimal_anomaly(traced, involved(found), shown)
-    reason = excuse(traced, anomaly.history, outside, lambda other: shown(other) is None)
-    return Refuted(anomaly, **about) if reason is None else Undecided(reason, **about)
+            return Undecided(f"no order was found in {steps_max:,} steps; raise the limit with --steps", **metadata)
+        anomaly = minimal_anomaly(traced, involved(found), find_anomaly)
+    reason = excuse(traced, anomaly.history, outside, lambda other: find_anomaly(other) is None)
+    return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
 
 def _refuting_less(traced: ReadsFrom, outside: Outside, steps_max: int) -> Anomaly | None:
-    """What refutes a weaker model, too: it is found without a long search, and simpler to tell."""
+    """Return an anomaly of a weaker model, which is faster to find and simpler to explain."""
     (verdict,) = causality.decide(traced.history, ["causal.convergence"], outside=outside).values()
     if not isinstance(verdict, Refuted):
         verdict = _verdict(traced, PER_KEY, outside, steps_max)
@@ -100,7 +103,7 @@ def _refuting_less(traced: ReadsFrom, outside: Outside, steps_max: int) -> Anoma
 
 
 def _orders(traced: ReadsFrom, *, per_key: bool, steps_max: int) -> list[list[int]] | Deadlock | None:
-    """An order for each part; or why one has none; None where nobody knows."""
+    """Return an order for each subhistory, a deadlock if one has no order, or None if the step limit was reached."""
     orders, is_open = [], False
     for part in _parts(traced, per_key=per_key):
         found = schedule(part, steps_max)
@@ -112,7 +115,7 @@ def _orders(traced: ReadsFrom, *, per_key: bool, steps_max: int) -> list[list[in
 
 
 def _parts(traced: ReadsFrom, *, per_key: bool) -> Iterator[Mapping[int, Placeable]]:
-    """The transactions that need one order. One that did not complete comes before nothing that its session did later."""
+    """Yield each set of transactions that needs one order. Indeterminate ones precede nothing in their session."""
     parts: dict[int, dict[int, tuple[list[tuple[int, int]], list[int]]]] = defaultdict(
         lambda: defaultdict(lambda: ([], []))
     )

@@ -1,4 +1,4 @@
-"""A traced history as the search for views wants it: by chain, by key and by reader."""
+"""Indexes of a history for view saturation."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ..reads_from.traced import Numbers, ReadsFrom
 
 
 class Layout:
-    """A traced history, by chain, by key and by reader."""
+    """A history indexed by chain, by key and by reader."""
 
     def __init__(self, past: CausalOrder, *, is_causal: bool) -> None:
         self.past, self.traced = past, past.traced
@@ -29,26 +29,26 @@ class Layout:
 
     @cached_property
     def place(self) -> list[int]:
-        """The place of each row in its chain."""
+        """The position of each row in its chain."""
         found: list[int] = self.past.place.tolist()
         return found
 
     @cached_property
     def previous_rows(self) -> Numbers:
-        """What the session of each row did before it; -1 for none."""
+        """The session-order predecessor of each row, or -1."""
         found: Numbers = np.full(len(self.traced), -1)
         found[self.past.session_edges.after] = self.past.session_edges.before
         return found
 
     @cached_property
     def previous(self) -> list[int]:
-        """The same as a list."""
+        """`previous_rows` as a list."""
         found: list[int] = self.previous_rows.tolist()
         return found
 
     @cached_property
     def reads(self) -> Mapping[int, Sequence[tuple[int, int, int]]]:
-        """Of each row, its reads: row of the reads, key, and source."""
+        """The reads of each row, as (read index, key, source)."""
         found: dict[int, list[tuple[int, int, int]]] = defaultdict(list)
         for read, (reader, key, source) in enumerate(self.traced.reads.tolist()):
             found[reader].append((read, key, source))
@@ -56,13 +56,14 @@ class Layout:
 
     @cached_property
     def writers(self) -> Mapping[int, Sequence[tuple[int, list[int], list[int]]]]:
-        """Of each key, by chain: the places of its writers there, and these."""
+        """For each key, a list of (chain, positions of the key's writers in that chain, their rows)."""
         return _writers(self.traced, self.chain, self.place)
 
     def readers(self) -> Iterator[Numbers]:
-        """Of each session what completed; and each transaction that did not, but is known to have read, after it.
+        """Yield the readers, each a sequence of transactions whose reads one view must explain.
 
-        What has not completed comes before nothing of its session, so it is nobody's past there, and a reader by itself.
+        The completed transactions of a session form one reader. An indeterminate transaction that is known to have read
+        precedes nothing in its session, so it forms another reader with the completed transactions before it.
         """
         traced = self.traced
         has_read = np.bincount(traced.reads[:, 0], minlength=len(traced)) > 0
@@ -77,7 +78,7 @@ class Layout:
                 yield completed
 
     def readers_by_key(self) -> Iterator[tuple[int, Numbers]]:
-        """Each key, and of each reader what touches it."""
+        """Yield each reader restricted to each key that it accesses, with that key."""
         touched: dict[int, set[int]] = defaultdict(set)
         for writer, key in self.traced.writes.tolist():
             touched[writer].add(key)
@@ -94,7 +95,6 @@ class Layout:
 def _writers(
     traced: ReadsFrom, chain: Sequence[int], place: Sequence[int]
 ) -> dict[int, list[tuple[int, list[int], list[int]]]]:
-    """Of each key, by chain: the places of its writers there, and these."""
     by_key: dict[int, dict[int, tuple[list[int], list[int]]]] = defaultdict(dict)
     for writer, key in sorted(traced.writes.tolist(), key=lambda write: place[write[0]]):
         places, rows = by_key[key].setdefault(chain[writer], ([], []))

@@ -1,9 +1,14 @@
-"""The search for one order of transactions that keeps sessions and explains reads, where it is known who read from whom.
+"""Backtracking search with conflict learning for a sequentially consistent order.
 
-A transaction waits for the one before it in its session, for those that it read from, and for all readers of what it overwrites.
-Whoever waits for nobody is placed, the oldest first. Where some wait for each other, the writes that they would overwrite were placed
-too early: that is learnt, and the last of those is taken back. A deadlock that rests on no such write refutes. The question is
-NP-complete (Gibbons and Korach, "Testing shared memories", 1997); what an honest store did needs few deadlocks.
+A transaction waits for its session predecessor, for the writes that it read, and for all readers of the values that it
+overwrites. Transactions that wait for nothing are placed, oldest first. If some wait for each other, the writes that
+they would overwrite were placed too early: the search learns this constraint and backtracks past the last of those
+writes. A deadlock that depends on no such write refutes.
+
+Precondition: the reads-from relation is known.
+
+Cost: the problem is NP-complete (Gibbons and Korach, "Testing Shared Memories", 1997), but histories of correct stores
+cause few deadlocks.
 """
 
 from __future__ import annotations
@@ -17,7 +22,7 @@ from ..reads_from.traced import INITIAL
 
 
 class Placeable(NamedTuple):
-    """A transaction: who comes before it in its session, if anybody; the keys that it read, with their writers; those that it wrote."""
+    """A transaction to schedule: its session predecessor, its reads as (key, writer), and its written keys."""
 
     previous: int | None
     reads: Sequence[tuple[int, int]]
@@ -25,9 +30,9 @@ class Placeable(NamedTuple):
 
 
 class Dependency(NamedTuple):
-    """Why a transaction comes after at least one of `others`, as long as it comes after all that are `supposed` to be before it."""
+    """The reason why a transaction must follow at least one of `others`, assuming that it follows all of `supposed`."""
 
-    why: Literal["session", "read", "overwrite", "learnt"]
+    why: Literal["session", "read", "overwrite", "learned"]
     others: Sequence[int]
     supposed: Sequence[int] = ()
     lesson: Deadlock | None = None
@@ -35,7 +40,7 @@ class Dependency(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class Deadlock:
-    """Transactions that wait for each other, so that not all of `early` can come before all of `late`."""
+    """Transactions that wait for each other, which proves that not all of `early` can precede all of `late`."""
 
     waits: Mapping[int, Dependency]
     early: Sequence[int]
@@ -43,7 +48,7 @@ class Deadlock:
     number: int
 
     def proof(self) -> list[Deadlock]:
-        """This one, after all that it rests on."""
+        """Return the deadlocks that this one depends on, in order of discovery and ending with this one."""
         found, seen = [self], {self}
         for each in found:
             for wait in each.waits.values():
@@ -54,7 +59,7 @@ class Deadlock:
 
 
 def schedule(transactions: Mapping[int, Placeable], steps_max: int) -> list[int] | Deadlock | None:
-    """An order of them; or a deadlock that supposes nothing; None where the steps ran out."""
+    """Return a valid order, an unconditional deadlock, or None if the step limit was reached."""
     return _Placing(transactions).run(steps_max)
 
 
@@ -62,13 +67,13 @@ class _Placing:
     def __init__(self, transactions: Mapping[int, Placeable]) -> None:
         self.transactions, self.steps = transactions, 0
         self.placed: dict[int, int] = {INITIAL: 0}
-        """In their order, each with how many of the oldest had been placed before it was."""
+        """The placed transactions in order, each with the length of the oldest-first prefix placed before it."""
         self.versions: dict[int, list[int]] = defaultdict(lambda: [INITIAL])
         self.readers: dict[tuple[int, int], dict[int, None]] = defaultdict(dict)
-        """By key and writer: those that are still to be placed."""
+        """The unplaced readers of each (key, writer)."""
         self.lessons: dict[int, list[Deadlock]] = defaultdict(list)
-        for each, told in reversed([*transactions.items()]):
-            for read in told.reads:
+        for each, transaction in reversed([*transactions.items()]):
+            for read in transaction.reads:
                 self.readers[read][each] = None
 
     def run(self, steps_max: int) -> list[int] | Deadlock | None:
@@ -95,37 +100,36 @@ class _Placing:
         return list(self.placed)[1:]
 
     def wait(self, each: int) -> Dependency | None:
-        """Why it cannot be placed now; a reason that supposes nothing comes first."""
+        """Return why a transaction cannot be placed yet, preferring a reason without assumptions, or None."""
         self.steps += 1
-        told, placed = self.transactions[each], self.placed
-        if told.previous is not None and told.previous not in placed:
-            return Dependency("session", (told.previous,))
-        for _, source in told.reads:
+        transaction, placed = self.transactions[each], self.placed
+        if transaction.previous is not None and transaction.previous not in placed:
+            return Dependency("session", (transaction.previous,))
+        for _, source in transaction.reads:
             if source not in placed:
                 return Dependency("read", (source,))
         waits = []
-        for key in told.writes:
+        for key in transaction.writes:
             version = self.versions[key][-1]
             if (reader := self.reader(key, version, but=each)) is not None:
                 waits.append(Dependency("overwrite", (reader,), () if version == INITIAL else (version,)))
-        for lesson in self.lessons.get(each, ()):
+        for learned in self.lessons.get(each, ()):
             self.steps += 1
-            others = [other for other in lesson.early if other != each]
-            if all(map(placed.__contains__, others)) and not any(map(placed.__contains__, lesson.late)):
-                waits.append(Dependency("learnt", lesson.late, others, lesson))
+            others = [other for other in learned.early if other != each]
+            if all(map(placed.__contains__, others)) and not any(map(placed.__contains__, learned.late)):
+                waits.append(Dependency("learned", learned.late, others, learned))
         return min(waits, key=lambda wait: len(wait.supposed) + len(wait.others), default=None)
 
     def reader(self, key: int, version: int, *, but: int) -> int | None:
-        """Somebody else who has still to read this version."""
+        """Return an unplaced reader of this version other than `but`, or None."""
         readers = self.readers[key, version]
-        two = [
-            readers.popitem()[0] for _ in range(min(2, len(readers)))
-        ]  # to iterate would pass over all that are gone
+        # Iterating over the dict would scan all of its deleted slots.
+        two = [readers.popitem()[0] for _ in range(min(2, len(readers)))]
         readers |= dict.fromkeys(reversed(two))
         return next((each for each in two if each != but), None)
 
     def untangle(self, first: int) -> int | Deadlock:
-        """Of all that a transaction waits for, however indirectly: one that can be placed, or else why none can."""
+        """Return a placeable transaction that `first` transitively waits for, or a deadlock if there is none."""
         waits, reached = dict[int, Dependency](), [first]
         for each in reached:
             if each not in waits:
@@ -144,7 +148,7 @@ class _Placing:
             self.versions[key].append(each)
 
     def learn(self, deadlock: Deadlock) -> int:
-        """Take back all down to the last one that came too early; answers how many of the oldest are certainly still placed."""
+        """Learn a deadlock, backtrack past its last early transaction, and return the length of the prefix still placed."""
         for each in deadlock.early:
             self.lessons[each].append(deadlock)
         while True:

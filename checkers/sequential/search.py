@@ -1,10 +1,16 @@
-"""The order that the reads of one session impose on its view: saturation with clocks that only grow.
+"""Saturation of the order that a session's reads impose on its view.
 
-A view belongs to a *reader*: transactions of one session, one after the other. Its order is the least that contains what
-the model gives and, for every read of the reader, has each other write of that key that comes before the read come before
-the write that it returned. One order of the view explains all reads of the reader exactly when that order has no cycle and
-puts no write before a read of the initial value: take the reader's transactions in turn, each after what comes before it
-(Bouajjani, Enea, Guerraoui and Hamza, On Verifying Causal Consistency, 2017, HB_o in section 3.3).
+Source: Bouajjani, Enea, Guerraoui and Hamza, "On Verifying Causal Consistency" (2017), HB_o in section 3.3.
+
+A view belongs to a *reader*, a sequence of transactions of one session. Its order is the least relation that contains
+the model's base order and is closed under this rule: if a write of a key precedes a read that returned another write,
+it also precedes that write. The view has a valid serialization if and only if this relation is acyclic and puts no
+write before a read of the initial value. The serialization lists the reader's transactions in turn, each after its
+predecessors.
+
+Precondition: the reads-from relation is known.
+
+Cost: close to O(m k) per view for m reads and k chains if the reads agree. The vector clocks only grow.
 """
 
 from __future__ import annotations
@@ -27,10 +33,10 @@ from .layout import Layout
 
 
 class ViewClash(NamedTuple):
-    """Why a view has no order: `before` comes before the read, which returned `after`, and after that as well.
+    """The reason why a view has no order: `before` precedes a read that returned `after`, but also follows `after`.
 
-    `after` is INITIAL where the read returned what was there at first. `before` is the reader where it is itself that comes
-    before the write that it read.
+    `after` is INITIAL for a read of the initial value. `before` is the reader itself if it precedes the write that it
+    read.
     """
 
     before: int
@@ -40,14 +46,14 @@ class ViewClash(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class SessionView:
-    """What was found out about a view.
+    """The result of saturating one view.
 
     Attributes:
-        reader: the transactions whose reads are explained, in their order.
-        key: the number of the key that the view is about; None for all.
-        pairs: rows (`before`, `after`, `read`), in the order in which they were found: a write that comes before another one,
-            since the read, a row of the reads, comes after both and returned that.
-        clash: None where the view has an order.
+        reader: The transactions whose reads the view explains, in session order.
+        key: The index of the view's key, or None for all keys.
+        pairs: The inferred constraints as rows (before, after, read), in order of discovery. Write `before` precedes
+            write `after` because both precede the read, which returned `after`.
+        clash: The conflict, or None if the view has an order.
     """
 
     reader: Numbers
@@ -57,12 +63,12 @@ class SessionView:
 
 
 def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[SessionView]:
-    """The views of a history, one after the other, up to the first that has no order.
+    """Yield the saturated views of a history, stopping after the first that has no order.
 
     Args:
-        past: what comes before what.
-        is_causal: whether a view keeps the causal order, and not that of sessions alone.
-        by_key: whether each key has views of its own.
+        past: The causal order.
+        is_causal: Whether a view must respect the causal order rather than only session order.
+        by_key: Whether each key has separate views.
     """
     layout = Layout(past, is_causal=is_causal)
     readers = list(layout.readers_by_key()) if by_key else [(None, reader) for reader in layout.readers()]
@@ -77,7 +83,7 @@ def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[Sessi
 
 
 def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | None, Numbers]]) -> Iterator[SessionView]:
-    """The views, as the native core finds them: what `Saturation` finds."""
+    """Yield the views computed by the Rust core, which equal those of `Saturation`."""
     past, traced = layout.past, layout.traced
     rows = len(traced)
     by_reader = np.argsort(traced.reads[:, 0], kind="stable")
@@ -104,7 +110,7 @@ def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | No
 
 
 class _Heads(NamedTuple):
-    """The writes of a chain that others were found to come before: their places, and the clocks of all that precedes."""
+    """The writes of one chain that are targets of inferred constraints: their positions and vector clocks."""
 
     places: list[int]
     clocks: list[Numbers]
@@ -113,9 +119,10 @@ class _Heads(NamedTuple):
 class Saturation:
     """Saturates the view of one reader.
 
-    The clock of a row says how many rows of each chain come before it or are it. Only the clocks of the reader's
-    transactions and of *heads*, the writes that pairs lead to, are kept; each holds the clock of every head in it, so that
-    that of any other row is what the model gives, joined with those of the last head of each chain in that.
+    The vector clock of a row counts the rows of each chain that precede or equal it. Clocks are stored only for the
+    reader's transactions and for *heads*, the targets of inferred constraints. Each stored clock includes the clocks of
+    all heads in it. The clock of any other row is therefore its base clock joined with the clock of the last head of
+    each chain in it.
     """
 
     def __init__(self, layout: Layout, reader: Numbers, key: int | None = None) -> None:
@@ -131,7 +138,7 @@ class Saturation:
         self.is_dirty = [False] * len(reader)
 
     def run(self) -> SessionView:
-        """The pairs, and the clash at which it stopped. Near O(m k) for m reads of k chains while reads agree."""
+        """Infer constraints until a fixed point or a conflict is reached."""
         clash = next((found for found in self._clashes() if found is not None), None)
         return SessionView(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), clash)
 
@@ -147,7 +154,7 @@ class Saturation:
     # --- clocks
 
     def _given(self, row: int) -> Numbers:
-        """The clock that the model gives a row: its causes, or what its session did before."""
+        """Return the base clock of a row: its causal past, or its session prefix."""
         layout = self.layout
         clock: Numbers = np.zeros(layout.chains, np.int64)
         if layout.clocks is not None:
@@ -166,7 +173,7 @@ class Saturation:
         return self._joined(self._given(row))
 
     def _joined(self, clock: Numbers) -> Numbers:
-        """With what comes before the heads in it."""
+        """Join a clock in place with the clocks of the heads in it."""
         counts = clock.tolist()
         for chain, (places, clocks) in self.heads.items():
             if not counts[chain]:
@@ -183,7 +190,7 @@ class Saturation:
         return (each for each in self.layout.reads.get(row, ()) if self.key is None or each[1] == self.key)
 
     def _advance(self, at: int) -> ViewClash | None:
-        """The next transaction of the reader: after the last one, and after the writes that it read."""
+        """Order the reader's next transaction after its previous one and after the writes that it read."""
         row, mine = self.reader[at], self.own[at]
         if at:
             mine[:] = self.own[at - 1]
@@ -200,7 +207,7 @@ class Saturation:
     # --- reads
 
     def _check(self, at: int) -> ViewClash | None:
-        """Each write that comes before a read comes before the one that the read returned."""
+        """Order each write that precedes a read before the write that the read returned."""
         row = self.reader[at]
         counts = self.own[at].tolist()
         counts[self.layout.chain[row]] = self.layout.place[row]
@@ -219,7 +226,7 @@ class Saturation:
         return None
 
     def _candidates(self, key: int, counts: Sequence[int]) -> Iterator[int]:
-        """The last writers of a key in each chain, and first of all what the last read returned: it often settles the rest."""
+        """Yield the last writer of the key in each chain, after the previous read's source, which often subsumes them."""
         latest = self.returned.get(key, INITIAL)
         if latest != INITIAL and self.layout.place[latest] < counts[self.layout.chain[latest]]:
             yield latest
@@ -229,7 +236,7 @@ class Saturation:
                 yield rows[last]
 
     def _add(self, after: int, clock: Numbers) -> None:
-        """Raise the clock of the later write of a pair to this one, and those of all that it comes before."""
+        """Raise the clock of write `after`, and of all its successors, to `clock`."""
         chain, place = self.layout.chain[after], self.layout.place[after]
         places, clocks = self.heads.setdefault(chain, _Heads([], []))
         slot = bisect_left(places, place)
@@ -244,12 +251,12 @@ class Saturation:
             for each in range(first, len(others.clocks)):
                 raised = np.maximum(others.clocks[each], clock)
                 if others.clocks[each] is not clock and np.array_equal(raised, others.clocks[each]):
-                    break  # and so do the later ones of the chain: clocks grow along it
+                    break  # clocks grow along a chain, so the later ones include it too
                 others.clocks[each] = raised
         self._raise_own(bisect_right(self.own[: self.done, chain], place), clock)
 
     def _raise_own(self, first: int, clock: Numbers) -> None:
-        """The reader's transactions from this one on that lack something of a clock; their reads are to be checked again."""
+        """Raise the clocks of the reader's transactions from `first` on, and queue the changed ones for rechecking."""
         for at in range(first, self.done):
             if not np.any(self.own[at] < clock):
                 break
@@ -257,7 +264,6 @@ class Saturation:
             self._soil(at)
 
     def _soil(self, at: int) -> None:
-        """Have the reads of a transaction checked."""
         if not self.is_dirty[at]:
             self.is_dirty[at] = True
             heappush(self.dirty, at)

@@ -1,4 +1,4 @@
-"""Why the view of a session has no order, in sentences that a reader can check against the history, and as a graph."""
+"""Explanations and dependency graphs for a session view that has no valid order."""
 
 from __future__ import annotations
 
@@ -17,45 +17,45 @@ from .search import SessionView
 
 
 class Proof(NamedTuple):
-    """What shows that a view has no order: links, each pair after what it rests on; `closing` are those of the cycle."""
+    """A proof that a view has no order. `links` lists each edge after its premises; `closing` is the final cycle."""
 
     links: tuple[Hop, ...]
     closing: tuple[Hop, ...]
 
 
 def prove(past: CausalOrder, view: SessionView, *, is_causal: bool) -> Proof:
-    """The links that lead to the clash of a view, which has one. O(rows) for each pair that they rest on."""
+    """Return the proof of a view's conflict. O(rows) for each inferred constraint that it uses."""
     if view.clash is None:
-        raise ValueError("a view that has an order has no clash")
-    ways = _Ways(past, view, is_causal=is_causal)
+        raise ValueError("the view has no conflict to prove")
+    paths = _Ways(past, view, is_causal=is_causal)
     links: dict[Hop, None] = {}
     row, source, read = view.clash
     reader = int(past.traced.reads[read, 0])
-    seen = ways.path(row, reader)
-    ways.support(seen, links)
+    seen = paths.path(row, reader)
+    paths.support(seen, links)
     if source == INITIAL:
         return Proof(tuple(links), (*_links(seen), Hop(reader, row, "rw", read)))
-    back = ways.path(source, row)
-    ways.support(back, links)
+    back = paths.path(source, row)
+    paths.support(back, links)
     last = Hop(row, source, "conflict", read)
     if row == reader:
         last = Hop(source, row, "wr", read)
-        back = ways.path(row, source)
-        ways.support(back, links)
+        back = paths.path(row, source)
+        paths.support(back, links)
     links[last] = None
     return Proof(tuple(links), (*_links(back), last))
 
 
 _Way: TypeAlias = tuple[tuple[Hop, int], ...]
-"""A path: its links, each with its number among the pairs, -1 for one that the model gives."""
+"""A path: each edge with its index among the inferred constraints, or -1 for an edge of the base order."""
 
 
-def _links(way: _Way) -> tuple[Hop, ...]:
-    return tuple(link for link, _ in way)
+def _links(path: _Way) -> tuple[Hop, ...]:
+    return tuple(link for link, _ in path)
 
 
 class _Ways:
-    """Shortest paths in a view; the pairs come last among the edges, in the order in which they were found."""
+    """Shortest paths in a view. Inferred constraints follow the base edges, in order of discovery."""
 
     def __init__(self, past: CausalOrder, view: SessionView, *, is_causal: bool) -> None:
         traced = past.traced
@@ -76,14 +76,14 @@ class _Ways:
         self.graph = Predecessors(len(traced), *ends.T)
 
     def path(self, begin: int, end: int, pairs: int | None = None) -> _Way:
-        """A shortest path that needs the first so many pairs alone; none where the ends are one."""
+        """Return a shortest path that uses only the first `pairs` inferred constraints; empty if `begin == end`."""
         limit = len(self.links) if pairs is None else self.given + pairs
         found = [] if begin == end else self.graph.path(begin, end, below=limit)
-        assert found is not None, "the search has come this way"
+        assert found is not None, "saturation found this path"
         return self._merged(found)
 
     def _merged(self, edges: Sequence[int]) -> _Way:
-        """With each run of session order as one link."""
+        """Merge consecutive session-order edges."""
         merged: list[tuple[Hop, int]] = []
         for edge in edges:
             link, pair = self.links[edge], edge - self.given
@@ -93,9 +93,9 @@ class _Ways:
                 merged.append((link, max(pair, -1)))
         return tuple(merged)
 
-    def support(self, way: _Way, links: dict[Hop, None]) -> None:
-        """Add the links of a path, each pair after the links that it rests on."""
-        todo: list[tuple[Hop, int, bool]] = [(link, pair, False) for link, pair in reversed(way)]
+    def support(self, path: _Way, links: dict[Hop, None]) -> None:
+        """Add the edges of a path to `links`, each inferred constraint after its premises."""
+        todo: list[tuple[Hop, int, bool]] = [(link, pair, False) for link, pair in reversed(path)]
         while todo:
             link, pair, is_ready = todo.pop()
             if link in links:
@@ -110,20 +110,20 @@ class _Ways:
 
 
 def involved(traced: ReadsFrom, proof: Proof) -> list[int]:
-    """The transactions that show it by themselves."""
+    """Return the transactions that suffice to exhibit the conflict."""
     return rows_of(traced, (*proof.links, *proof.closing))
 
 
 def tell(traced: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
-    """The anomaly. Its story names operations by the number of the event that began them."""
-    teller = _Teller(traced, view)
-    lines = [teller.link(link) for link in proof.links]
+    """Return the anomaly for a view. Operations are named by the index of their invocation event."""
+    explainer = _Teller(traced, view)
+    lines = [explainer.link(link) for link in proof.links]
     last = proof.closing[-1]
     is_initial = last.why == "rw"
-    end = f"But {teller.link(last)}" if is_initial else teller.circle(proof.closing)
-    hops = [(link, teller.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
+    end = f"But {explainer.link(last)}" if is_initial else explainer.circle(proof.closing)
+    hops = [(link, explainer.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
     kind = "view-initial-read" if is_initial else "cyclic-view"
-    return teller.anomaly(kind, involved(traced, proof), (*lines, end), hops)
+    return explainer.anomaly(kind, involved(traced, proof), (*lines, end), hops)
 
 
 class _Teller(Naming):
@@ -139,18 +139,16 @@ class _Teller(Naming):
             case "wr":
                 return self.returned(link.before, link.after, link.read)
             case "rw":
-                return (
-                    f"{before} read what was there at first{self.key(link.read)}, before any write, {after} among them"
-                )
+                return f"{before} read the initial value{self.key(link.read)}, so it comes before {after}"
         reader = self.name(int(self.traced.reads[link.read, 0]))
         return (
-            f"Session {self.reader} must take {before} before {after}, because its read {reader} returned "
+            f"Session {self.reader} must order {before} before {after}, because its read {reader} returned "
             f"the value{self.key(link.read)} that {after} wrote, and {before} comes before {reader}"
         )
 
     def circle(self, closing: Sequence[Hop]) -> str:
         rows = [closing[0].before, *(link.after for link in closing)]
         if any(before.after != after.before for before, after in pairwise(closing)):
-            raise ValueError("the links of a cycle follow each other")
-        told = ", ".join(f"{self.name(row)} before {self.name(after)}" for row, after in pairwise(rows))
-        return f"So no order suits session {self.reader}: {told}"
+            raise ValueError("the edges of the cycle are not consecutive")
+        cycle = ", ".join(f"{self.name(row)} before {self.name(after)}" for row, after in pairwise(rows))
+        return f"So no order is valid for session {self.reader}: {cycle}"

@@ -1,4 +1,4 @@
-"""Do all nodes show concurrent messages in one order?"""
+"""Checker for total order: all nodes show concurrent messages in the same order."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
 Showing: TypeAlias = dict[Hashable, Note]
-"""What a node showed: the first note of each message, in order."""
+"""The first `shown` note of each message at one node, in order."""
 
 
 class OneOrder:
-    """Decides from a trace whether any two nodes show any two concurrent messages in the same order."""
+    """Checks that any two nodes show any two concurrent messages in the same order."""
 
     def check(self, trace: Trace, /) -> Verdict:
-        """Refuted by two nodes and two messages."""
+        """Return the verdict; a counterexample consists of two nodes and two messages."""
         order = HappensBefore(trace)
         why = order.inapplicable or _unknown(trace, order)
         if why:
@@ -45,29 +45,28 @@ class OneOrder:
             for showing, posts in ((here, (first, second)), (there, (second, first)))
             for post in posts
         ]
-        story = (
+        lines = (
             f"{tell(first.note)} {at(first.note)}",
             f"{tell(second.note)} {at(second.note)}",
             f"Neither {first} nor {second} happened before the other",
             *(f"{tell(before)} {at(before)} and then {after} {at(note)}" for before, note, after in _in_turn(shown)),
         )
-        anomaly = Anomaly(kind="two-orders", story=story, facts=(first.note, second.note, *shown))
+        anomaly = Anomaly(kind="two-orders", story=lines, facts=(first.note, second.note, *shown))
         return Refuted(anomaly, checker="one-order", operations=len(order.posts))
 
 
 def _in_turn(shown: Sequence[Note]) -> list[tuple[Note, Note, str]]:
-    """What one node shows and then shows, and what the other does."""
+    """Return, for each of the two nodes, its two notes and the name of the second message."""
     return [(shown[at], shown[at + 1], name(shown[at + 1].fact("message"))) for at in (0, 2)]
 
 
 def _unknown(trace: Trace, order: HappensBefore) -> str:
-    """Which message is shown that nobody has posted; "" when there is none."""
-    strange = next((note for note in trace.of_kind("shown") if order.post_of(note) is None), None)
-    return f"{tell(strange)}, which nobody has posted" if strange else ""
+    """Describe a message that was shown but never posted, or return "" if there is none."""
+    unposted = next((note for note in trace.of_kind("shown") if order.post_of(note) is None), None)
+    return f"{tell(unposted)}, which was never posted" if unposted else ""
 
 
 def _showings(trace: Trace) -> list[Showing]:
-    """What each node showed."""
     found: dict[str, Showing] = {}
     for note in trace.of_kind("shown"):
         found.setdefault(note.node, {}).setdefault(identity(note.fact("message")), note)
@@ -75,7 +74,7 @@ def _showings(trace: Trace) -> list[Showing]:
 
 
 def _swapped(common: Sequence[Note], there: Showing, order: HappensBefore) -> tuple[Posted, Posted] | None:
-    """Two concurrent messages that are shown here in this order, and there in the other."""
+    """Return two concurrent messages that `common` and `there` show in opposite orders, or None."""
     place = {key: number for number, key in enumerate(there)}
     places = [place[identity(note.fact("message"))] for note in common]
     if all(before < after for before, after in pairwise(places)):

@@ -1,13 +1,11 @@
-"""Models in which each session has one order of its own: causal memory, PRAM, and slow memory, which is PRAM key by key.
+"""Entry point for the models with one order per session: causal memory, PRAM and slow memory.
 
-PRAM (Lipton and Sandberg, 1988): for each session there is an order of all writes and its own reads that keeps the order of
-every session and explains its reads. Who others read from does not matter to it. Slow memory (Hutto and Ahamad, 1990) asks
-the same for each key by itself, causal memory (Ahamad et al., 1995) an order of all that the session may know of, along the
-causal order.
+PRAM (Lipton and Sandberg 1988): each session has an order of all writes and its own reads that respects every session's
+order and explains its reads. Other sessions' reads do not matter. Slow memory (Hutto and Ahamad 1990) is PRAM per key.
+Causal memory (Ahamad et al. 1995) requires an order of the session's causal past that respects the causal order.
 
-A transaction counts as one operation, that happens at once. One that did not complete and is known to have read is the last
-one of a view of its own (see `Layout.readers`), as in the definition that has a view for each operation (Bouajjani et al.,
-2017, CM).
+A transaction counts as one atomic operation. An indeterminate transaction that is known to have read ends a view of its
+own (see `Layout.readers`), as in the definition with one view per operation (Bouajjani et al. 2017, CM).
 """
 
 from __future__ import annotations
@@ -32,23 +30,23 @@ from .telling import involved, prove, tell
 from .witness import Scope, ViewOrder, Views
 
 SCOPES: Final[dict[str, Scope]] = {"fifo.slow": "key", "fifo.pram": "writes", "causal.memory": "causes"}
-"""What a view holds in each model."""
+"""The contents of a view in each model."""
 
 _METHODS: Final[dict[Scope, str]] = {
-    "causes": "for each session, the order that its reads imply in its causal past",
-    "writes": "for each session, the order of all writes that its reads imply",
-    "key": "for each session and key, the order of writes that its reads imply",
+    "causes": "saturation of each session's view of its causal past",
+    "writes": "saturation of each session's view of all writes",
+    "key": "saturation of each session's view of each key",
 }
 _STRONGEST_FIRST: Final[Sequence[Scope]] = ("causes", "writes", "key")
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
-    """The verdict on each of these models.
+    """Return the verdict for each model in `ids`.
 
-    Near O(n k) for n reads and writes of k sessions while views agree, O(n² k²) at worst.
+    Takes close to O(n k) for n reads and writes in k sessions if the views agree, and O(n² k²) at worst.
 
     Raises:
-        MalformedHistory: the history cannot be paired, or a transaction is no list of reads and writes.
+        MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
     try:
         checker = _Checker(reads_from(history, outside=outside), outside)
@@ -62,7 +60,7 @@ def _about(name: str, scope: Scope) -> dict[str, str]:
 
 
 class _Checker:
-    """One history, for all models."""
+    """Checks one history against several view-based models, sharing the analysis."""
 
     def __init__(self, traced: ReadsFrom, outside: Outside) -> None:
         self.traced, self.outside = traced, outside
@@ -71,30 +69,30 @@ class _Checker:
         self.found: dict[Scope, Views | list[int]] = {}
 
     def verdict(self, name: str) -> Verdict:
-        """That on a model. The strongest one is asked first: its orders are found soonest, and show the weaker ones, too."""
+        """Return the verdict for a model. Stronger models go first: their witnesses are found faster and imply it."""
         wanted = SCOPES[name]
-        about: dict[str, Any] = findings(self.traced, **_about(name, wanted))
+        metadata: dict[str, Any] = findings(self.traced, **_about(name, wanted))
         if self.unexplained is not None:
-            return self._refuted(self.unexplained, wanted, about)
+            return self._refuted(self.unexplained, wanted, metadata)
         if (size := too_large(len(self.traced), self.patterns.past.chains)) is not None:
-            return Undecided(size, **about)
+            return Undecided(size, **metadata)
         rows: list[int] = []
         for scope in _STRONGEST_FIRST[: _STRONGEST_FIRST.index(wanted) + 1]:
             found = self._search(scope)
             if isinstance(found, Views):
                 inferred = sum(len(each.pairs) for each in found.views)
-                about["evidence"] |= {"views": len(found.views), "inferred": inferred}
-                return proven(self.traced, Upheld(**{**about, "method": _METHODS[scope]}, witness=found))
+                metadata["evidence"] |= {"views": len(found.views), "inferred": inferred}
+                return proven(self.traced, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=found))
             rows = found
-        return self._refuted(minimal_anomaly(self.traced, rows, partial(_shown, wanted)), wanted, about)
+        return self._refuted(minimal_anomaly(self.traced, rows, partial(_shown, wanted)), wanted, metadata)
 
-    def _refuted(self, anomaly: Anomaly, scope: Scope, about: dict[str, Any]) -> Verdict:
-        """By an anomaly, unless something that is not known of the history would explain it."""
+    def _refuted(self, anomaly: Anomaly, scope: Scope, metadata: dict[str, Any]) -> Verdict:
+        """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""
         reason = excuse(self.traced, anomaly.history, self.outside, lambda other: _shown(scope, other) is None)
-        return Refuted(anomaly, **about) if reason is None else Undecided(reason, **about)
+        return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
     def _search(self, scope: Scope) -> Views | list[int]:
-        """An order for each view, or the transactions that show that there is none."""
+        """Return an order for each view, or the transactions of a counterexample. The result is cached."""
         if scope not in self.found:
             self.found[scope] = self._searched(scope)
         return self.found[scope]
@@ -111,7 +109,7 @@ class _Checker:
 
 
 def _shown(scope: Scope, traced: ReadsFrom) -> Anomaly | None:
-    """What the history shows against a model."""
+    """Return an anomaly that violates the model of this scope, or None."""
     if (unexplained := odd(traced)) is not None:
         return unexplained
     patterns = Patterns(traced)
@@ -124,10 +122,9 @@ def _shown(scope: Scope, traced: ReadsFrom) -> Anomaly | None:
 
 
 def _pattern(patterns: Patterns, scope: Scope) -> Pattern | None:
-    """What weak causal consistency forbids is simpler to tell, and causal memory forbids it, too."""
+    """Return a bad pattern of weak causal consistency, which also violates causal memory and is simpler to explain."""
     return (patterns.circular or patterns.overwritten) if scope == "causes" else None
 
 
 def _views(past: CausalOrder, scope: Scope) -> Iterator[SessionView]:
-    """The views of a history, one after the other, up to the first that has no order."""
     return views(past, is_causal=scope == "causes", by_key=scope == "key")

@@ -1,4 +1,4 @@
-"""One order for each view, and its check, which shares nothing with the search."""
+"""The witness of view-based models, and a validator that shares no logic with the search."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from ..reads_from.traced import INITIAL, Numbers, Outside, ReadsFrom
 from ..reads_from.tracing import reads_from
 
 Scope: TypeAlias = Literal["causes", "writes", "key"]
-"""What a view holds: the causal past of its reader; its reader and all writes; of these, what touches one key."""
+"""The contents of a view: the reader's causal past, the reader and all writes, or the latter for one key."""
 _Reads: TypeAlias = dict[int, list[tuple[int, int]]]
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class ViewOrder:
-    """How the view of one reader is ordered, in short: the pairs of writes that its reads imply.
+    """A compact order of one reader's view: the constraints between writes that its reads imply.
 
     Attributes:
-        reader: transactions of one session, in its order.
-        key: the number of the key, where the view is about one.
-        pairs: rows of a write, and another one that comes after it.
+        reader: Transactions of one session, in session order.
+        key: The index of the view's key, or None for all keys.
+        pairs: Rows (earlier write, later write).
     """
 
     reader: Numbers
@@ -34,11 +34,11 @@ class ViewOrder:
 
 @dataclass(frozen=True, eq=False)
 class Views:
-    """An order for each reader. Orders are made one at a time, so that no two of them are in memory.
+    """A witness with one order per reader. Orders are expanded one at a time to save memory.
 
     Attributes:
-        views: what they are made from.
-        scope: what they hold.
+        views: The compact orders.
+        scope: The contents of each view.
     """
 
     views: tuple[ViewOrder, ...]
@@ -46,19 +46,19 @@ class Views:
     outside: Outside = "nothing"
 
     def orders(self, history: History) -> Iterator[tuple[int, ...]]:
-        """The order of each view, by transactions of `reads_from(history, outside=outside)`. Each is O(n)."""
+        """Yield each view's order, as transaction indices in `reads_from(history, outside=outside)`. O(n) each."""
         frame = _Frame(reads_from(history, outside=self.outside), self.scope)
         return (frame.order(view) for view in self.views)
 
     def recheck(self, history: History) -> None:
-        """Replay each order: it holds what it must, keeps what must come before, and explains the reads. O(n) for each.
+        """Validate that each order is complete, respects the base order and explains the reads. O(n) each.
 
         Raises:
-            NoWitness: an order does not show what it is a witness for, or a read is in no view.
+            InvalidWitness: An order is invalid, or a read is in no view.
         """
         frame = _Frame(reads_from(history, outside=self.outside), self.scope)
         if frame.traced.oddities:
-            raise NoWitness("no write explains one of the reads")
+            raise NoWitness("a read matches no write")
         explained: set[tuple[int, int]] = set()
         for view in self.views:
             _replay(frame, view, frame.order(view))
@@ -70,7 +70,7 @@ class Views:
 
 
 class _Frame:
-    """What a view must hold, and what must come before what in it."""
+    """The required contents and base order of the views of one history."""
 
     def __init__(self, traced: ReadsFrom, scope: Scope) -> None:
         self.traced, self.scope = traced, scope
@@ -95,19 +95,19 @@ class _Frame:
                     self.writers[key].append(row)
 
     def _parts(self, row: int) -> Iterable[int | None]:
-        """The keys of the views that may hold a transaction."""
+        """Return the keys of the views that may contain a transaction."""
         if self.scope != "key":
             return (None,)
         return {*self.writes.get(row, ()), *(key for key, _ in self.reads.get(row, ()))}
 
     def reads_of(self, row: int, key: int | None) -> list[tuple[int, int]]:
-        """What a transaction read: keys, and from whom."""
+        """Return a transaction's reads of `key` (or of all keys) as (key, source)."""
         return [read for read in self.reads.get(row, ()) if key is None or read[0] == key]
 
     def causes(self, row: int, view: ViewOrder, own: Collection[int]) -> list[int]:
-        """What must come right before a transaction in a view: the one before in its session, and those that it read from.
+        """Return a transaction's direct predecessors in a view: its session predecessor and the writes that it read.
 
-        Where causes do not count, what others read does not matter.
+        Other readers' reads count only in the causal scope.
         """
         previous = self.before.get((row, view.key))
         found = [] if previous is None else [previous]
@@ -116,14 +116,14 @@ class _Frame:
         return found
 
     def order(self, view: ViewOrder) -> tuple[int, ...]:
-        """The reader's transactions one by one, each after all that must come before it, and then whatever is left."""
+        """Return the reader's transactions in turn, each after its predecessors, followed by the remaining writes."""
         reader = view.reader.tolist()
         own = frozenset(reader)
         pairs: dict[int, list[int]] = defaultdict(list)
         for before, after in view.pairs.tolist():
             pairs[after].append(before)
         rest = () if self.scope == "causes" else self.writers[view.key]
-        done: dict[int, bool] = {}  # False while what must come before it is being placed
+        done: dict[int, bool] = {}  # False while its predecessors are being placed
         order: list[int] = []
         for goal in (*reader, *rest):
             todo = [goal]
@@ -147,7 +147,7 @@ def _replay(frame: _Frame, view: ViewOrder, order: tuple[int, ...]) -> None:
     own = frozenset(view.reader.tolist())
     place = {row: at for at, row in enumerate(order)}
     if len(place) < len(order) or not own <= place.keys():
-        raise NoWitness("an order holds a transaction twice, or lacks one of its reader")
+        raise NoWitness("an order repeats a transaction or lacks one of the reader's")
     if frame.scope != "causes" and not all(row in place for row in frame.writers[view.key]):
         raise NoWitness("an order lacks a write")
     latest: dict[int, int] = {}
@@ -155,7 +155,7 @@ def _replay(frame: _Frame, view: ViewOrder, order: tuple[int, ...]) -> None:
     for at, row in enumerate(order):
         session = frame.session[row]
         if frame.is_definite[row] and furthest.get(session, -1) > frame.position[row]:
-            raise NoWitness(f"{row} comes after one that its session did later")
+            raise NoWitness(f"{row} is ordered after a later transaction of its session")
         furthest[session] = max(furthest.get(session, -1), frame.position[row])
         if frame.scope == "causes" and any(place.get(cause, at) >= at for cause in frame.causes(row, view, own)):
             raise NoWitness(f"{row} does not come after all of its causes")

@@ -1,1 +1,1 @@
-"""Session guarantees: what sessions see of their own writes, of what they read, and in which order writes take effect."""
+"""Checkers for session guarantees: read-your-writes, monotonic reads, monotonic writes and writes-follow-reads."""

@@ -1,4 +1,4 @@
-"""The session guarantees, each by itself and taken together: which of them a history refutes."""
+"""Entry point for the session guarantees, individually and in combination."""
 
 from __future__ import annotations
 
@@ -27,20 +27,20 @@ from .telling import involved, tell
 from .vacuity import Vacuity
 from .witness import SessionWitness
 
-_METHOD: Final = "the least visibility that the guarantees force, and a cycle among what they and the reads order"
-_CAUSAL: Final = "one causal order that all reads allow, in which a history has all guarantees"
+_METHOD: Final = "least visibility relation, and cycle detection in the arbitration constraints"
+_CAUSAL: Final = "causal convergence, which implies all session guarantees"
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
-    """The verdict on each of these models. O(n k log n) for n reads and writes of k sessions.
+    """Return the verdict for each model in `ids`, in O(n k log n) for n reads and writes in k sessions.
 
-    A transaction counts as one operation: who sees one of its writes sees all of them.
+    A transaction counts as one operation: its writes become visible together.
 
     Raises:
-        MalformedHistory: the history cannot be paired, or a transaction is no list of reads and writes.
+        MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
-    judging = _judging(history, outside, LIMIT)
-    return {name: _verdict(judging, *MODELS[name], history, name) for name in ids}
+    checker = _judging(history, outside, LIMIT)
+    return {name: _verdict(checker, *MODELS[name], history, name) for name in ids}
 
 
 def _judging(history: History, outside: Outside, limit: int) -> Judging | NotApplicable:
@@ -51,53 +51,50 @@ def _judging(history: History, outside: Outside, limit: int) -> Judging | NotApp
 
 
 def _verdict(
-    judging: Judging | NotApplicable, wanted: Guarantees, scope: Scope, history: History, consistency: str = ""
+    checker: Judging | NotApplicable, wanted: Guarantees, scope: Scope, history: History, consistency: str = ""
 ) -> Verdict:
-    about: dict[str, Any] = {"checker": "sessions", "consistency": consistency, "method": _METHOD}
-    if isinstance(judging, NotApplicable):
-        return not_applicable(judging, history, **about)
-    about = {**judging.findings, **about}
-    if judging.oddity is not None:
-        excused = judging.excuse(wanted, scope, judging.oddity)
-        return Refuted(judging.oddity, **about) if excused is None else Undecided(excused, **about)
-    if judging.causal is not None:
-        return _upheld(judging, wanted, judging.causal, **{**about, "method": _CAUSAL})
-    nodes = 4 * len(judging.traced)  # up to four for each transaction
-    if (size := too_large(nodes, len(judging.traced.sessions))) is not None:
-        return Undecided(size, **about)
-    found = judging.outcome(wanted, scope)
+    metadata: dict[str, Any] = {"checker": "sessions", "consistency": consistency, "method": _METHOD}
+    if isinstance(checker, NotApplicable):
+        return not_applicable(checker, history, **metadata)
+    metadata = {**checker.findings, **metadata}
+    if checker.oddity is not None:
+        assumption = checker.excuse(wanted, scope, checker.oddity)
+        return Refuted(checker.oddity, **metadata) if assumption is None else Undecided(assumption, **metadata)
+    if checker.causal is not None:
+        return _upheld(checker, wanted, checker.causal, **{**metadata, "method": _CAUSAL})
+    nodes = 4 * len(checker.traced)  # up to four for each transaction
+    if (size := too_large(nodes, len(checker.traced.sessions))) is not None:
+        return Undecided(size, **metadata)
+    found = checker.outcome(wanted, scope)
     if isinstance(found, TooMany):
-        return Undecided(str(found), **about)
+        return Undecided(str(found), **metadata)
     if isinstance(found, SessionClash):
-        fewest, anomaly = judging.smallest(wanted, scope, found)
-        if (excused := judging.excuse(wanted, scope, anomaly)) is not None:
-            return Undecided(excused, **about)
-        about["evidence"] = {**about["evidence"], "refuted": list(fewest.names)}
-        return Refuted(anomaly, **about)
-    return _upheld(judging, wanted, SessionWitness(wanted, found), **about)
+        fewest, anomaly = checker.smallest(wanted, scope, found)
+        if (assumption := checker.excuse(wanted, scope, anomaly)) is not None:
+            return Undecided(assumption, **metadata)
+        metadata["evidence"] = {**metadata["evidence"], "refuted": list(fewest.names)}
+        return Refuted(anomaly, **metadata)
+    return _upheld(checker, wanted, SessionWitness(wanted, found), **metadata)
 
 
-def _upheld(judging: Judging, wanted: Guarantees, witness: CausalWitness | SessionWitness, **about: Any) -> Verdict:
-    """Undecided where no reads could have refuted it."""
-    upheld = Upheld(witness=witness, **about)
-    if not judging.vacuity.has(wanted):
-        return proven(judging.traced, upheld)
-    found = proven(judging.traced, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
-    why = "nothing was proven: whatever these reads had returned of the writes that took effect, it would hold"
+def _upheld(checker: Judging, wanted: Guarantees, witness: CausalWitness | SessionWitness, **metadata: Any) -> Verdict:
+    """Return Upheld, or a vacuous verdict if no results of the reads could have violated the guarantees."""
+    upheld = Upheld(witness=witness, **metadata)
+    if not checker.vacuity.has(wanted):
+        return proven(checker.traced, upheld)
+    found = proven(checker.traced, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
+    why = "nothing was proven: the guarantee would hold whichever writes these reads had returned"
     return vacuous(found, why) if isinstance(found, Upheld) else found
 
 
-# --- one traced history held against sets of session guarantees, sharing what one verdict says of another
-
-
 class Judging:
-    """What is known of one history.
+    """Checks one history against sets of session guarantees, reusing results between them.
 
-    What explains the reads with more guarantees explains them with fewer, and one order of writes for everybody is one for
-    each session.
+    An execution that satisfies a set of guarantees satisfies its subsets, and a global arbitration order is also a
+    valid local one.
 
     Attributes:
-        limit: how many pairs of writes that no session orders are looked at.
+        limit: The maximum number of unordered pairs of writes to examine.
     """
 
     def __init__(self, traced: ReadsFrom, *, outside: Outside, limit: int = LIMIT) -> None:
@@ -107,15 +104,13 @@ class Judging:
 
     @cached_property
     def steps(self) -> Steps:
-        """The history as a graph."""
         return Steps(self.traced)
 
     @cached_property
     def causal(self) -> CausalWitness | None:
-        """An order that shows causal convergence, and with it all guarantees in all forms and scopes; None where none does.
+        """A witness of causal convergence, which implies every guarantee in every form and scope, or None.
 
-        That is looked for first: it takes less than any of the guarantees by itself. O(n k) for n reads and writes of k
-        sessions.
+        It is tried first because it costs less than any single guarantee: O(n k) for n reads and writes in k sessions.
         """
         patterns = Patterns(self.traced)
         past = patterns.past
@@ -127,21 +122,20 @@ class Judging:
 
     @cached_property
     def findings(self) -> Mapping[str, Any]:
-        """What every verdict on it says."""
+        """The keyword arguments common to all verdicts on the history."""
         return findings(self.traced, checker="sessions", consistency="", method="")
 
     @cached_property
     def vacuity(self) -> Vacuity:
-        """What its reads could not have refuted."""
         return Vacuity(self.traced)
 
     @cached_property
     def oddity(self) -> Anomaly | None:
-        """A read that no write explains, which no guarantee is needed to refute."""
+        """The first read anomaly, which violates every set of guarantees."""
         return odd(self.traced)
 
     def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooMany:
-        """Whether the guarantees hold, worked out or known already; of reads without oddities."""
+        """Check the guarantees, reusing an earlier result if possible. Requires a history without read anomalies."""
         for (known, where), found in self._known.items():
             if isinstance(found, Visibility) and where in {scope, "global"} and wanted <= known:
                 return found
@@ -155,7 +149,7 @@ class Judging:
         return found
 
     def fewest(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> tuple[Guarantees, SessionClash]:
-        """The fewest of the guarantees that are refuted already, and why; `found` is why all of them are."""
+        """Return the smallest violated subset of `wanted` and its conflict. `found` is the conflict of `wanted`."""
         for fewer in combinations(weak=not (wanted.together or wanted.joined)):
             if fewer <= wanted and fewer != wanted:
                 outcome = self.outcome(fewer, scope)
@@ -164,13 +158,13 @@ class Judging:
         return wanted, found
 
     def smallest(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> tuple[Guarantees, Anomaly]:
-        """The fewest guarantees that are refuted, as the fewest operations show it; `found` is why all of them are.
+        """Return the smallest violated subset of `wanted` and a minimal anomaly. `found` is the conflict of `wanted`.
 
-        With one of these operations less, other guarantees may be refuted still; then that is the answer.
+        If the counterexample still violates other guarantees after one operation is removed, that smaller one is used.
         """
         fewest, found = self.fewest(wanted, scope, found)
         anomaly = self.anomaly(fewest, scope, found)
-        assert anomaly.history is not None, "a part of the history shows it"
+        assert anomaly.history is not None, "a minimal anomaly has a history"
         shown = np.flatnonzero(
             np.isin(self.traced.invocations, anomaly.history.columns.index) & (self.traced.numbers >= 0)
         )
@@ -185,7 +179,7 @@ class Judging:
         return fewest, anomaly
 
     def excuse(self, wanted: Guarantees, scope: Scope, anomaly: Anomaly) -> str | None:
-        """What would explain the operations of an anomaly, where not all is known; see `excuses`."""
+        """Return the assumption that would explain the anomaly, or None (see `reads_from.assumptions`)."""
 
         def holds(other: ReadsFrom) -> bool:
             return not other.oddities and isinstance(explain(Steps(other), wanted, scope, limit=self.limit), Visibility)
@@ -193,7 +187,7 @@ class Judging:
         return excuse(self.traced, anomaly.history, self.outside, holds)
 
     def anomaly(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> Anomaly:
-        """The contradiction as the fewest operations show it."""
+        """Return the minimal anomaly for a conflict."""
 
         def find(part: ReadsFrom) -> Anomaly | None:
             if part.oddities:

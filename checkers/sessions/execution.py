@@ -1,9 +1,16 @@
-"""Whether some visibility and some order of writes explain the reads of a history, with given session guarantees.
+"""Construction of an abstract execution (visibility and arbitration) that satisfies given session guarantees.
 
-There is a least visibility that the guarantees force: it is reachability (see `steps`). It is the best one, since a read
-that returned a write while it saw more would also return it if it saw less. So the history has the guarantees if and only
-if (i) no read that returned what was there at first sees a write of its key, and (ii) what arbitration must contain has no
-cycle: what the guarantees demand, and for each read every other write of its key that it saw before the one that it returned.
+The guarantees force a least visibility relation, which is reachability in the session graph (see `graph`). It is
+optimal, because a read that returns a write would still return it if it saw fewer other writes. A history therefore
+satisfies the guarantees if and only if:
+
+1. no read of an initial value sees a write of its key, and
+2. the arbitration constraints are acyclic. They are the constraints of the guarantees, plus an edge from every other
+   write of the key that a read sees to the write that it returned.
+
+Precondition: the reads-from relation is known, and there are no read anomalies.
+
+Cost: O(n k log n) for n reads and writes in k sessions.
 """
 
 from __future__ import annotations
@@ -24,7 +31,7 @@ from .lists import Sight, WriteLists
 from .steps import WHYS, StepEdges, Steps, edges, joined
 
 LIMIT: Final = 4_000_000
-"""How many pairs of writes that no session orders are looked at."""
+"""Maximum number of pairs of writes to examine that session order leaves unordered."""
 _NOTHING: Final = np.zeros(0, dtype=np.int64)
 
 
@@ -33,11 +40,11 @@ Ways: TypeAlias = tuple[tuple[Hop, ...], ...]
 
 @dataclass(frozen=True, eq=False)
 class SessionClash:
-    """Why there is no explanation; the ways are looked for when somebody asks for them.
+    """The reason why no valid execution exists. Its paths are computed on demand.
 
     Attributes:
-        find: finds `cycle` and `seen`.
-        initial: a read of the initial value that saw a write, a row of the reads, or -1.
+        find: Computes `cycle` and `seen`.
+        initial: The index of a read that returned the initial value although it saw a write, or -1.
     """
 
     find: Callable[[], tuple[tuple[Hop, ...], Ways]]
@@ -49,23 +56,23 @@ class SessionClash:
 
     @property
     def cycle(self) -> tuple[Hop, ...]:
-        """A cycle of what must come before what; () where a read of the initial value saw a write."""
+        """A cycle of ordering constraints; empty if `initial` is set."""
         return self._found[0]
 
     @property
     def seen(self) -> Ways:
-        """For each read that saw a write and did not return it, the way from the write to the read."""
+        """For each read that saw a write but did not return it, the visibility path from the write to the read."""
         return self._found[1]
 
 
 @dataclass(frozen=True, eq=False)
 class Visibility:
-    """How it holds: what each reader sees, and for each scope an order of the writes.
+    """An abstract execution that satisfies the guarantees.
 
     Attributes:
-        sight: what readers see; None where nobody needed it.
-        orders: transactions that write, in the order of arbitration; one for everybody, or more in local scope.
-        readers: the transactions whose reads each order explains.
+        sight: The writes that each reader sees.
+        orders: Arbitration orders of the writing transactions: one in global scope, possibly several in local scope.
+        readers: The transactions whose reads each order explains.
     """
 
     sight: Sight
@@ -77,10 +84,10 @@ Outcome: TypeAlias = SessionClash | Visibility
 
 
 def explain(steps: Steps, wanted: Guarantees, scope: Scope, *, limit: int = LIMIT) -> Outcome:
-    """An explanation of the reads, or why there is none. O(n k log n) for n reads and writes of k sessions.
+    """Return a valid execution, or the conflict that rules one out.
 
     Raises:
-        TooMany: writes that no session orders, in more pairs than the limit allows.
+        TooManyPairs: More than `limit` pairs of writes are unordered by session order.
     """
     visible = steps.visible(wanted)
     precedence = Precedence(steps.size, [(visible.before, visible.after)])
@@ -93,7 +100,7 @@ def explain(steps: Steps, wanted: Guarantees, scope: Scope, *, limit: int = LIMI
 
 @dataclass(frozen=True, eq=False)
 class _Found:
-    """Writes that reads passed over, and the nodes that stand for beginnings of lists."""
+    """Conflict edges, and auxiliary nodes that represent prefixes of write lists."""
 
     conflicts: StepEdges
     beginnings: StepEdges
@@ -114,12 +121,12 @@ def _passed_over(sight: Sight, limit: int) -> _Found:
             beginnings.append(_beginnings(lists, node, first))
             rows.append(lists.member)
             first += lists.size
-    nothing = edges(_NOTHING, _NOTHING, "gather")
+    nothing = edges(_NOTHING, _NOTHING, "prefix")
     return _Found(joined(*conflicts), joined(nothing, *beginnings), np.concatenate(rows))
 
 
 def _to_source(sight: Sight, before: Numbers, read: Numbers) -> StepEdges:
-    """From what a read passed over to what it returned; to -1 where that was there at first."""
+    """Return edges from conflicting writes to the write that each read returned, or to -1 for the initial value."""
     source = sight.traced.reads[read, 2]
     after = np.where(source == INITIAL, -1, sight.steps.writers.node[np.maximum(source, 0)])
     return edges(before, after, "conflict", read)
@@ -127,16 +134,16 @@ def _to_source(sight: Sight, before: Numbers, read: Numbers) -> StepEdges:
 
 def _beginnings(lists: WriteLists, node: Numbers, first: int) -> StepEdges:
     here = first + np.arange(lists.size)
-    goes_on = np.ones(lists.size, dtype=np.bool_)
-    goes_on[lists.begin] = False
+    continues = np.ones(lists.size, dtype=np.bool_)
+    continues[lists.begin] = False
     return joined(
         edges(node[lists.member], here, "conflict"),
-        edges(np.where(goes_on, here - 1, -1), here, "conflict"),
+        edges(np.where(continues, here - 1, -1), here, "conflict"),
     )
 
 
 def _arbitrate(sight: Sight, visible: StepEdges, found: _Found, scope: Scope) -> Outcome:
-    """One order of writes that all conflicts allow, or one for those of each session."""
+    """Find an arbitration order that satisfies all conflict edges, either globally or for each session."""
     steps, traced = sight.steps, sight.traced
     demanded = joined(visible, steps.arbitrated(sight.wanted), found.beginnings)
     is_initial = found.conflicts.after < 0
@@ -165,15 +172,16 @@ def _arbitrate(sight: Sight, visible: StepEdges, found: _Found, scope: Scope) ->
 
 
 def _by_session(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
-    """The readers of each session; one empty part where there are none."""
+    """Group the readers by session. Returns one empty group if there are no readers."""
     session = traced.session[readers]
     return np.split(readers, np.flatnonzero(np.diff(session)) + 1)[::-1]
 
 
 def _views(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
-    """Of the readers of a session, in its order, those that completed; and each other one with those before it; none if it is one.
+    """Split a session's readers into the completed ones, and each indeterminate one with the completed ones before it.
 
-    What nobody completed may have read after all that its session went on to do, so that it shares no order with that.
+    An indeterminate transaction may have read after all later operations of its session, so it need not share their
+    order. Returns an empty list if no split is possible.
     """
     is_definite = traced.is_definite[readers]
     alone = np.flatnonzero(~is_definite).tolist()
@@ -186,33 +194,33 @@ def _views(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
 def _cycle(
     steps: Steps, visible: StepEdges, chosen: StepEdges, order: Numbers, row: Numbers
 ) -> tuple[tuple[Hop, ...], Ways]:
-    """A short cycle of the chosen edges, and how the writes in it that reads passed over came to be seen."""
+    """Return a short cycle in `chosen`, and the visibility path of each conflicting write in it."""
     cycle = Predecessors(len(row), chosen.before, chosen.after).cycle(order)
     hops = tuple(_hops(steps, chosen, cycle, row))
-    ways = Predecessors(steps.size, visible.before, visible.after)
-    seen = (_way(steps, visible, ways, hop.before, hop.read) for hop in hops if hop.why == "conflict")
+    predecessors = Predecessors(steps.size, visible.before, visible.after)
+    seen = (_way(steps, visible, predecessors, hop.before, hop.read) for hop in hops if hop.why == "conflict")
     return hops, tuple(dict.fromkeys(seen))
 
 
 def _overlooked(steps: Steps, visible: StepEdges, writer: int, read: int) -> tuple[tuple[Hop, ...], Ways]:
-    """No cycle, and how a read of the initial value came to see a write."""
+    """Return an empty cycle, and the visibility path from a write to a read of the initial value."""
     return (), (_way(steps, visible, Predecessors(steps.size, visible.before, visible.after), writer, read),)
 
 
-def _way(steps: Steps, visible: StepEdges, ways: Predecessors, writer: int, read: int) -> tuple[Hop, ...]:
-    """A shortest way on which a write came to be seen by a read that did not return it."""
+def _way(steps: Steps, visible: StepEdges, predecessors: Predecessors, writer: int, read: int) -> tuple[Hop, ...]:
+    """Return a shortest visibility path from a write to a read that did not return it."""
     begin, end = int(steps.writers.node[writer]), int(steps.readers.node[steps.traced.reads[read, 0]])
-    path = ways.path(begin, end)
+    path = predecessors.path(begin, end)
     if path is None:
-        raise ValueError("what a read passed over is seen by it")
+        raise ValueError("a conflicting write must be visible to the read")
     return tuple(_hops(steps, visible, path, steps.row))
 
 
 def _hops(steps: Steps, chosen: StepEdges, path: list[int], row: Numbers) -> list[Hop]:
-    """A path or a cycle of edges as steps from one transaction to another, without the nodes that stand for several."""
+    """Convert a path or cycle of graph edges into edges between transactions, skipping auxiliary nodes."""
     is_own = np.zeros(len(row), dtype=np.bool_)
-    for kept in (steps.readers, steps.writers):
-        is_own[kept.node[kept.rows]] = True
+    for nodes in (steps.readers, steps.writers):
+        is_own[nodes.node[nodes.rows]] = True
     turn = next((at for at, edge in enumerate(path) if is_own[chosen.before[edge]]), 0)
     hops, begin = [], -1
     for edge in [*path[turn:], *path[:turn]]:

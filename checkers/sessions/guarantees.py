@@ -1,4 +1,4 @@
-"""The four session guarantees, their weak forms, and which of them each model demands."""
+"""The four session guarantees, their weak forms, and the guarantees that each model requires."""
 
 from __future__ import annotations
 
@@ -8,20 +8,20 @@ from itertools import product
 from typing import Final, Literal, TypeAlias
 
 Scope: TypeAlias = Literal["global", "local"]
-"""Whether one order of writes explains the reads of everybody, or one for each session explains its reads."""
+"""Whether all sessions share one arbitration order (global) or each has its own (local)."""
 
 
 @dataclass(frozen=True, slots=True)
 class Guarantees:
-    """What is demanded of visibility and arbitration (Terry et al. 1994; Viotti and Vukolic 2016, section 3.3).
+    """A set of constraints on visibility and arbitration (Terry et al. 1994; Viotti and Vukolic 2016, section 3.3).
 
     Attributes:
-        own: read your writes: a session sees what it wrote.
-        carry: monotonic reads: a session goes on seeing what it saw.
-        ordered: monotonic writes: a session's writes are arbitrated in its order.
-        together: and who sees one of them sees those before it: the strong form.
-        following: writes follow reads: a write is arbitrated after all that its session had seen.
-        joined: and who sees it sees that, too: the strong form.
+        read_your_writes: A session sees its own earlier writes.
+        monotonic_reads: A session keeps seeing the writes that it has seen.
+        monotonic_writes: A session's writes are arbitrated in session order.
+        strong_monotonic_writes: In addition, a read that sees a write sees the session's earlier writes.
+        writes_follow_reads: A write is arbitrated after all writes that its session had seen.
+        strong_writes_follow_reads: In addition, a read that sees the write sees those writes.
     """
 
     own: bool = False
@@ -32,7 +32,7 @@ class Guarantees:
     joined: bool = False
 
     def __le__(self, other: Guarantees) -> bool:
-        """Whether the other ones demand all that these do."""
+        """Return whether `other` includes all of these guarantees."""
         return all(not mine or its for mine, its in zip(self._flags(), other._flags(), strict=True))
 
     def _flags(self) -> tuple[bool, ...]:
@@ -40,18 +40,18 @@ class Guarantees:
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The guarantees by name, the strong form alone where it is demanded."""
-        told = (
+        """The names of the guarantees. A strong form replaces its weak form."""
+        named = (
             (self.own, "read-your-writes"),
             (self.carry, "monotonic-reads"),
             (self.ordered, "monotonic-writes" if self.together else "monotonic-writes.weak"),
             (self.following, "writes-follow-reads" if self.joined else "writes-follow-reads.weak"),
         )
-        return tuple(name for is_demanded, name in told if is_demanded)
+        return tuple(name for is_required, name in named if is_required)
 
 
 def combinations(*, weak: bool = False) -> Iterator[Guarantees]:
-    """All 16, with the weak or the strong forms of the two that have both; smaller ones first."""
+    """Yield all 16 subsets of the guarantees, smallest first, in their weak or strong forms."""
     flags = sorted(product((False, True), repeat=4), key=lambda each: (sum(each), tuple(not flag for flag in each)))
     for own, carry, writes, follow in flags:
         yield Guarantees(own, carry, writes, writes and not weak, follow, follow and not weak)
@@ -71,4 +71,4 @@ MODELS: Final[dict[str, tuple[Guarantees, Scope]]] = {
     "session.three.global": (THREE, "global"),
     "session.four.local": (FOUR, "local"),
 }
-"""What each model of the lattice demands. All four in global scope are causal convergence."""
+"""The guarantees and scope of each model. All four in global scope are equivalent to causal convergence."""

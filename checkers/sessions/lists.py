@@ -1,7 +1,8 @@
-"""For each key and session, the writes of that key that the session made or read, in its order; and what reads see of them.
+"""Visibility as prefixes of per-session write lists.
 
-What a read sees of such a list is always a beginning of it, so that a number for each list says what a read sees. What read
-without being completed has a list of its own.
+For each key and session, a list holds the writes of that key that the session made or read, in session order. A read
+always sees a prefix of such a list, so one number per list describes what it sees. An indeterminate transaction that
+read has its own list.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from .steps import Steps, lanes
 
 
 class PassedOver(NamedTuple):
-    """What reads saw and did not return, each a read and a place in the lists: a single one, or with all before it."""
+    """Writes that reads saw but did not return, as (read, list position): single writes, and whole prefixes."""
 
     single_read: Numbers
     single: Numbers
@@ -28,20 +29,21 @@ class PassedOver(NamedTuple):
 
 
 class TooMany(Exception):
-    """There are more pairs of writes to look at than the limit allows."""
+    """The number of pairs of writes to examine exceeds the limit."""
 
 
 @dataclass(frozen=True, eq=False)
 class WriteLists:
-    """Flat, group by group, a group for each key and chain.
+    """Write lists in flat arrays, with one group per key and chain.
 
     Attributes:
-        group: of each element, its group.
-        begin: of each group, where it begins.
-        at: of each element, the place in its session of who wrote or first read it.
-        member: the transaction that wrote it.
-        key, chain: of each group.
-        is_ordered: of each group, whether arbitration has to order its writes as the list does.
+        group: The group of each element.
+        begin: The offset of each group.
+        at: For each element, the session position of the transaction that wrote or first read it.
+        member: The writing transaction of each element.
+        key: The key of each group.
+        chain: The chain of each group.
+        is_ordered: Whether arbitration must follow the order of each list.
     """
 
     group: Numbers
@@ -54,12 +56,11 @@ class WriteLists:
 
     @cached_property
     def size(self) -> int:
-        """How many elements there are."""
         return len(self.member)
 
     @cached_property
     def _by_cell(self) -> tuple[Numbers, Numbers]:
-        """The group and member of each element as one number, sorted, and where each of these stands."""
+        """The sorted (group, member) codes of the elements, and the element index of each."""
         cells = self.group * self._stride + self.member
         by_cell = np.argsort(cells)
         return cells[by_cell], by_cell
@@ -69,7 +70,7 @@ class WriteLists:
         return int(self.member.max(initial=0)) + 1
 
     def place(self, group: Numbers, row: Numbers) -> Numbers:
-        """Where each group holds a row; beyond everything where it does not."""
+        """Return the index of each row in its group, or `size` if it is absent."""
         cells, by_cell = self._by_cell
         sought = group * self._stride + row
         at = np.minimum(np.searchsorted(cells, sought), self.size - 1)
@@ -78,10 +79,10 @@ class WriteLists:
 
 
 class Sight:
-    """What every read sees: how far into each chain, a chain being what a session has read, or what it has written.
+    """The visibility relation as vector clocks. Each session has two chains: its reads and its writes.
 
     Attributes:
-        limits: of each reader (by its node) and chain, the place in the session before which everything is seen.
+        limits: For each reader node and chain, the session position before which everything is visible.
     """
 
     def __init__(self, steps: Steps, wanted: Guarantees, visible: Precedence) -> None:
@@ -90,12 +91,12 @@ class Sight:
         _, column, count = lanes(traced)
         self.lanes: Final = count
         chain, place = np.full(steps.size, 2 * self.lanes), np.zeros(steps.size, dtype=np.int64)
-        for first, kept in ((0, steps.readers), (self.lanes, steps.writers)):
-            chain[kept.sums] = first + column[kept.sum_rows]
-            place[kept.sums] = traced.position[kept.sum_rows]
+        for first, selected in ((0, steps.readers), (self.lanes, steps.writers)):
+            chain[selected.sums] = first + column[selected.sum_rows]
+            place[selected.sums] = traced.position[selected.sum_rows]
         alone = steps.readers.rows[~traced.is_definite[steps.readers.rows]]
         chain[steps.readers.node[alone]], place[steps.readers.node[alone]] = column[alone], traced.position[alone]
-        if wanted.together:  # who sees a write sees those of its session before it: the write itself says how far
+        if wanted.together:  # seeing a write implies seeing its session's earlier writes
             rows = steps.writers.sum_rows
             nodes = steps.writers.node[rows]
             chain[nodes], place[nodes] = self.lanes + column[rows], traced.position[rows]
@@ -105,7 +106,7 @@ class Sight:
         self.limits = clocks[:readers] if readers else np.zeros((0, 2 * self.lanes), dtype=np.int32)
 
     def lists(self) -> tuple[WriteLists, WriteLists]:
-        """What sessions wrote, and what they read."""
+        """Return the lists of the writes that sessions made, and of the writes that they read."""
         traced = self.traced
         writer, key = traced.writes.T
         of = traced.is_definite[writer]
@@ -115,7 +116,7 @@ class Sight:
         )  # fmt: skip
         reader, _, source = traced.reads.T
         used = source != INITIAL
-        if self.wanted.together:  # definite ones are seen by what was written
+        if self.wanted.together:  # completed writes are already visible through the first lists
             used &= ~traced.is_definite[source]
         read, keys = self._keys_of(np.flatnonzero(used))
         seen = _lists(
@@ -124,7 +125,7 @@ class Sight:
         return written, seen
 
     def _keys_of(self, reads: Numbers) -> tuple[Numbers, Numbers]:
-        """Each of these reads with each key that its source wrote."""
+        """Pair each of these reads with each key that its source wrote."""
         writer, key = self.traced.writes.T
         by_writer = np.argsort(writer, kind="stable")
         source = self.traced.reads[reads, 2]
@@ -133,7 +134,7 @@ class Sight:
         return reads[owner], key[by_writer[at]]
 
     def beside(self) -> tuple[Numbers, Numbers]:
-        """Reads of transactions, each with another source of the same transaction that wrote the key as well."""
+        """Pair each read with the other sources of its transaction that also wrote the read's key."""
         reader, key, source = self.traced.reads.T
         counts = np.bincount(reader, minlength=len(self.traced))
         several = np.flatnonzero((counts[reader] > 1) & (source != INITIAL))
@@ -146,16 +147,16 @@ class Sight:
         first, beyond = (np.searchsorted(sought[by_cell], cell, side=side) for side in ("left", "right"))
         at, owner = _spans(first, beyond)
         read, member = mine[owner], source[other[by_cell[at]]]
-        kept = (member != source[read]) & (member != reader[read])
-        return read[kept], member[kept]
+        selected = (member != source[read]) & (member != reader[read])
+        return read[selected], member[selected]
 
     def passed_over(self, lists: WriteLists, limit: int) -> PassedOver:
-        """What the lists hold that reads saw and did not return. O(reads sessions log n), and single ones up to a limit.
+        """Return the listed writes that reads saw but did not return. O(reads sessions log n), plus single writes.
 
         Raises:
-            TooMany: more single ones than the limit allows.
+            TooManyPairs: There are more than `limit` single writes.
         """
-        by_key = np.argsort(self.traced.reads[:, 1], kind="stable")  # so that neighbours look up what is near
+        by_key = np.argsort(self.traced.reads[:, 1], kind="stable")  # sorted for cache locality
         reader, key, _ = self.traced.reads[by_key].T
         first, beyond = (np.searchsorted(lists.key, key, side=side) for side in ("left", "right"))
         stride = int(self.traced.position.max(initial=0)) + 2
@@ -172,31 +173,31 @@ class Sight:
             limit -= len(found[-1].single)
         return PassedOver(*map(np.concatenate, zip(*found, strict=True)))
 
-    def _last(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:  # noqa: ARG002  # as _all
-        """Of ordered ones the last: the others come before it."""
+    def _last(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:  # noqa: ARG002  # same signature as _all
+        """Return the last visible write of each ordered list, because the others precede it."""
         reader, _, source = self.traced.reads[read].T
         at = end - 1
-        at -= lists.member[at] == reader  # nobody sees its own write
+        at -= lists.member[at] == reader  # a transaction does not see its own write
         nothing = np.zeros(0, dtype=np.int64)
-        kept = at >= lists.begin[group]
-        kept &= lists.member[np.maximum(at, 0)] != source
-        return PassedOver(read[kept], at[kept], nothing, nothing)
+        selected = at >= lists.begin[group]
+        selected &= lists.member[np.maximum(at, 0)] != source
+        return PassedOver(read[selected], at[selected], nothing, nothing)
 
     def _all(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:
-        """All but what was returned, and the reader's own: a beginning of the list, and what is left between these."""
+        """Return all visible writes except the returned one and the reader's own, as a prefix and single writes."""
         reader, _, source = self.traced.reads[read].T
         begin = lists.begin[group]
         places = np.sort(np.stack([lists.place(group, row) for row in (source, reader)]), axis=0)
         low, high = np.minimum(places, end)
         has_prefix = low > begin
-        _, kept = np.unique(  # what others found of the same writes adds nothing
+        _, selected = np.unique(  # drop duplicate constraints
             np.stack((low, source, self.traced.session[reader]))[:, has_prefix], axis=1, return_index=True
         )
-        prefix = np.flatnonzero(has_prefix)[kept]
+        prefix = np.flatnonzero(has_prefix)[selected]
         middle, last = (np.minimum(low + 1, end), high), (np.minimum(high + 1, end), end)
         counted = int(np.maximum(middle[1] - middle[0], 0).sum() + np.maximum(last[1] - last[0], 0).sum())
         if counted > limit:
-            raise TooMany(f"more than {limit} pairs of writes that no session orders")
+            raise TooMany(f"more than {limit} pairs of writes are unordered by session order")
         single, owner = (
             np.concatenate(pair) for pair in zip(_spans(*middle), _spans(*last), strict=True)
         )  # fmt: skip
@@ -204,7 +205,7 @@ class Sight:
 
 
 def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ordered: bool) -> WriteLists:
-    """Each write once, where it stands first."""
+    """Build the lists, keeping only the first occurrence of each write."""
     order = np.lexsort((at, member, chain, key))
     key, chain, at, member = key[order], chain[order], at[order], member[order]
     is_new = np.append(True, (key[1:] != key[:-1]) | (chain[1:] != chain[:-1]) | (member[1:] != member[:-1]))[
@@ -219,7 +220,7 @@ def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ord
 
 
 def _spans(first: Numbers, beyond: Numbers) -> tuple[Numbers, Numbers]:
-    """All numbers from each first one up to the one beyond, and for each of these whose span it is."""
+    """Return the concatenated ranges `first[i]:beyond[i]`, and the `i` of each element."""
     lengths = np.maximum(beyond - first, 0)
     owner = np.repeat(np.arange(len(first)), lengths)
     offset = np.arange(len(owner)) - np.repeat(np.cumsum(lengths) - lengths, lengths)

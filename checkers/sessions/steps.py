@@ -1,15 +1,16 @@
-"""Sessions as a graph: each guarantee is a kind of edge, and what a read sees are the writes that lead to it.
+"""The session graph, in which reachability from writes to reads is the least visibility relation.
 
-The least visibility that a set of guarantees demands is reachability. A transaction is two nodes, what it reads and what it
-writes; beside these stand, for each session, all its reads so far and all its writes so far. Then
+Each transaction has a read node and a write node. Auxiliary *prefix nodes* represent all reads so far, and all writes
+so far, of each session. The edges are:
 
-- who read from whom leads from a write to the read;
-- read-your-writes leads from the session's writes so far to a read, monotonic writes from there to a write;
-- monotonic reads leads from the session's reads so far to a read, writes-follow-reads from there to a write; a transaction
-  that does both writes after its own reads.
+- reads-from: from a write to its read;
+- read-your-writes: from the session's write prefix to a read;
+- monotonic writes: from the session's write prefix to a write;
+- monotonic reads: from the session's read prefix to a read;
+- writes-follow-reads: from the session's read prefix to a write. A transaction writes after its own reads.
 
-A transaction that nobody completed comes before nothing in its session, so it is never among these so far. Where it read
-something all the same, as a cas does that took effect, it has a *lane* of its own beside those of the sessions.
+An indeterminate transaction precedes nothing in its session, so it is in no prefix. If it read something, as a cas that
+took effect does, it gets its own *lane* in addition to the lanes of the sessions.
 """
 
 from __future__ import annotations
@@ -22,14 +23,14 @@ import numpy as np
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees
 
-Why: TypeAlias = Literal["wr", "own", "together", "carry", "joined", "gather", "conflict"]
-"""Why something comes before: it was read, one of four guarantees, it is among those so far, or a read passed it over."""
+Why: TypeAlias = Literal["wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict"]
+"""The kind of an edge: reads-from, one of the four guarantees, membership in a prefix, or a write conflict."""
 
-WHYS: Final[tuple[Why, ...]] = ("wr", "own", "together", "carry", "joined", "gather", "conflict")
+WHYS: Final[tuple[Why, ...]] = ("wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict")
 
 
 class StepEdges(NamedTuple):
-    """Edges between nodes. `why` numbers WHYS, `read` is a row of the reads that they are there because of, or -1."""
+    """Edges between nodes. `why` indexes EDGE_KINDS; `read` is the index of the read that induces the edge, or -1."""
 
     before: Numbers
     after: Numbers
@@ -38,28 +39,27 @@ class StepEdges(NamedTuple):
 
 
 def edges(before: Numbers, after: Numbers, why: Why, read: Numbers | None = None) -> StepEdges:
-    """Edges for one reason; those that begin nowhere (below 0) are left out."""
+    """Return edges of one kind, omitting those with a negative source."""
     has = before >= 0
     cause = np.full(len(before), -1) if read is None else read
     return StepEdges(before[has], after[has], np.full(int(has.sum()), WHYS.index(why)), cause[has])
 
 
 def joined(*parts: StepEdges) -> StepEdges:
-    """All of them."""
     return StepEdges(*(np.concatenate(column) for column in zip(*parts, strict=True)))
 
 
 @dataclass(frozen=True, eq=False)
 class RowsOfKind:
-    """The rows of one kind, readers or writers: their nodes, and the nodes that stand for those of the session so far.
+    """The nodes and prefix nodes of either the readers or the writers.
 
     Attributes:
-        rows: transactions in the order of sessions.
-        node: of every transaction, its node; -1 where it is not of this kind.
-        so_far: of every transaction, the node of all that are definite, of this kind, and before it in its session; or -1.
-        with_it: the same, with the transaction itself where it is definite and of this kind.
-        sums: nodes of those so far, each with the row that it adds.
-        sum_rows: these rows.
+        rows: The transactions of this kind, sorted by session.
+        node: The node of each transaction, or -1 if it is not of this kind.
+        so_far: For each transaction, the prefix node of the earlier completed ones of this kind in its session, or -1.
+        with_it: Like `so_far`, but including the transaction itself if it is completed and of this kind.
+        sums: The prefix nodes.
+        sum_rows: The transaction that each prefix node adds.
     """
 
     rows: Numbers
@@ -71,7 +71,7 @@ class RowsOfKind:
 
 
 class Steps:
-    """The nodes of a traced history and the edges of every guarantee. O(n)."""
+    """The nodes of the session graph, and the edges of each guarantee. O(n)."""
 
     def __init__(self, traced: ReadsFrom) -> None:
         self.traced = traced
@@ -84,15 +84,15 @@ class Steps:
 
     def _kept(self, of_kind: Numbers, first: int) -> RowsOfKind:
         traced, by_session = self.traced, self._by_session
-        is_kept = np.zeros(len(traced), dtype=np.bool_)
-        is_kept[of_kind] = True
-        rows = by_session[is_kept[by_session]]
+        is_member = np.zeros(len(traced), dtype=np.bool_)
+        is_member[of_kind] = True
+        rows = by_session[is_member[by_session]]
         node = np.full(len(traced), -1)
         node[rows] = first + np.arange(len(rows))
-        adds = is_kept[by_session] & traced.is_definite[by_session]
+        adds = is_member[by_session] & traced.is_definite[by_session]
         sum_rows = by_session[adds]
         begin = first + len(rows)
-        before: Numbers = np.cumsum(adds) - adds  # how many sums there are before each
+        before: Numbers = np.cumsum(adds) - adds  # the number of prefix nodes before each row
         session = traced.session[by_session]
         starts = np.append(True, session[1:] != session[:-1])[: len(session)]
         sums_at_start = np.maximum.accumulate(np.where(starts, before, 0))
@@ -105,26 +105,26 @@ class Steps:
 
     def _rows(self) -> Numbers:
         row = np.full(self.size, -1)
-        for kept in (self.readers, self.writers):
-            row[kept.node[kept.rows]] = kept.rows
-            row[kept.sums] = kept.sum_rows
+        for nodes in (self.readers, self.writers):
+            row[nodes.node[nodes.rows]] = nodes.rows
+            row[nodes.sums] = nodes.sum_rows
         return row
 
     # --- edges
 
     def visible(self, wanted: Guarantees) -> StepEdges:
-        """The edges of which the paths from writes to reads are the least visibility."""
+        """Return the edges whose paths from writes to reads form the least visibility relation."""
         readers, writers = self.readers, self.writers
         reader, _, source = self.traced.reads.T
         read = np.flatnonzero(source != INITIAL)
         parts = [
             edges(writers.node[source[read]], readers.node[reader[read]], "wr", read),
-            *(self._gathered(kept) for kept in (readers, writers)),
+            *(self._gathered(nodes) for nodes in (readers, writers)),
         ]
         if wanted.own:
-            parts.append(edges(writers.so_far[readers.rows], readers.node[readers.rows], "own"))
+            parts.append(edges(writers.so_far[readers.rows], readers.node[readers.rows], "ryw"))
         if wanted.carry:
-            parts.append(edges(readers.so_far[readers.rows], readers.node[readers.rows], "carry"))
+            parts.append(edges(readers.so_far[readers.rows], readers.node[readers.rows], "mr"))
         if wanted.together:
             parts.append(self._ordered())
         if wanted.joined:
@@ -132,33 +132,33 @@ class Steps:
         return joined(*parts)
 
     def arbitrated(self, wanted: Guarantees) -> StepEdges:
-        """What arbitration demands besides, in the weak forms: it has to contain all paths among writes."""
+        """Return the additional edges of the weak guarantees, which constrain only arbitration."""
         nothing = np.zeros(0, dtype=np.int64)
-        parts = [edges(nothing, nothing, "gather")]
+        parts = [edges(nothing, nothing, "prefix")]
         if wanted.ordered and not wanted.together:
             parts.append(self._ordered())
         if wanted.following and not wanted.joined:
             parts.append(self._following())
         return joined(*parts)
 
-    def _gathered(self, kept: RowsOfKind) -> StepEdges:
-        """From each one, and from those so far, to those so far with it."""
-        before = np.concatenate((kept.node[kept.sum_rows], kept.so_far[kept.sum_rows]))
-        return edges(before, np.concatenate((kept.sums, kept.sums)), "gather")
+    def _gathered(self, nodes: RowsOfKind) -> StepEdges:
+        """Return the edges into each prefix node, from its transaction and from the previous prefix node."""
+        before = np.concatenate((nodes.node[nodes.sum_rows], nodes.so_far[nodes.sum_rows]))
+        return edges(before, np.concatenate((nodes.sums, nodes.sums)), "prefix")
 
     def _ordered(self) -> StepEdges:
-        return edges(self.writers.so_far[self.writers.rows], self.writers.node[self.writers.rows], "together")
+        return edges(self.writers.so_far[self.writers.rows], self.writers.node[self.writers.rows], "mw")
 
     def _following(self) -> StepEdges:
         readers, writers = self.readers, self.writers
         before = readers.with_it[writers.rows], np.where(self.traced.is_definite, -1, readers.node)[writers.rows]
-        return joined(*(edges(each, writers.node[writers.rows], "joined") for each in before))
+        return joined(*(edges(each, writers.node[writers.rows], "wfr") for each in before))
 
 
 def lanes(traced: ReadsFrom) -> tuple[Numbers, Numbers, int]:
-    """Of each transaction the lane of its session, and the lane in which it reads itself; and how many lanes there are.
+    """Return each transaction's session lane, the lane of its own reads, and the number of lanes.
 
-    Sessions in which nothing was completed have none: their number is the one beyond the last lane.
+    A session without a completed transaction has no lane, and gets the number of lanes as its index.
     """
     names = np.unique(traced.session[traced.is_definite])
     is_reader = np.zeros(len(traced), dtype=np.bool_)

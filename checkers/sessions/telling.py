@@ -1,4 +1,4 @@
-"""Contradictions of session guarantees in sentences that a reader can check against the history, and as graphs."""
+"""Explanations and dependency graphs for violations of session guarantees."""
 
 from __future__ import annotations
 
@@ -14,24 +14,24 @@ from .guarantees import Guarantees
 KIND: Final = "session-guarantee-cycle"
 
 _KINDS: Final = {"wr": "wr", "conflict": "conflict"}
-"""Kinds of edges; all others come from the order of a session."""
+"""The reported kinds of edges. All other edges are reported as session order."""
 
 
 def involved(traced: ReadsFrom, found: SessionClash) -> list[int]:
-    """The transactions that show it by themselves."""
+    """Return the transactions that suffice to exhibit the conflict."""
     return rows_of(traced, [*found.cycle, *chain(*found.seen)], found.initial)
 
 
 def tell(traced: ReadsFrom, found: SessionClash, wanted: Guarantees) -> Anomaly:
-    """The anomaly. Its story names operations by the number of the event that began them."""
-    teller = _Teller(traced, wanted)
-    lines = [*dict.fromkeys(map(teller.hop, chain(*found.seen, found.cycle))), teller.end(found)]
+    """Return the anomaly for a conflict. Operations are named by the index of their invocation event."""
+    explainer = _Teller(traced, wanted)
+    lines = [*dict.fromkeys(map(explainer.hop, chain(*found.seen, found.cycle))), explainer.end(found)]
     drawn = dict.fromkeys(found.cycle if found.initial < 0 else found.seen[0])
-    hops = [(hop._replace(why=_KINDS.get(hop.why, "so")), teller.hop(hop)) for hop in drawn]
+    hops = [(hop._replace(why=_KINDS.get(hop.why, "so")), explainer.hop(hop)) for hop in drawn]
     if found.initial >= 0:
         missed = Hop(int(traced.reads[found.initial, 0]), found.seen[0][0].before, "rw")
-        hops.append((missed, teller.missed(found).removeprefix("So ")))
-    return teller.anomaly(KIND, involved(traced, found), lines, hops)
+        hops.append((missed, explainer.missed(found).removeprefix("So ")))
+    return explainer.anomaly(KIND, involved(traced, found), lines, hops)
 
 
 class _Teller(Naming):
@@ -45,31 +45,30 @@ class _Teller(Naming):
         match hop.why:
             case "wr":
                 return self.returned(hop.before, hop.after, hop.read)
-            case "own":
+            case "ryw":
                 return f"{order}: it sees what {before} wrote (read-your-writes)"
-            case "carry":
-                return f"{order}: it sees all that {before} saw (monotonic reads)"
-            case "together":
+            case "mr":
+                return f"{order}: it sees every write that {before} saw (monotonic reads)"
+            case "mw":
                 return f"{order}: {self._sees('ordered', after)}its write is ordered after that of {before} (monotonic writes)"
-            case "joined":
+            case "wfr":
                 how, who = (f"{after} read before it wrote", "it") if hop.before == hop.after else (order, before)
                 sees = self._sees("following", after)
-                return f"{how}: {sees}its write is ordered after all that {who} saw (writes-follow-reads)"
+                return f"{how}: {sees}its write is ordered after every write that {who} saw (writes-follow-reads)"
             case _:
                 reader = self.name(int(self.traced.reads[hop.read, 0]))
                 return (
                     f"{reader} saw the write{self.key(hop.read)} of {before} and returned that of {after}: "
-                    f"so that of {after} is ordered after that of {before}"
+                    f"so {after} is ordered after {before}"
                 )
 
     def _sees(self, which: str, after: str) -> str:
         is_strong = self.wanted.together if which == "ordered" else self.wanted.joined
-        return f"who sees {after} sees that, too, and " if is_strong else ""
+        return f"a read that sees {after} also sees its predecessors, and " if is_strong else ""
 
     def end(self, found: SessionClash) -> str:
         names = (
-            " and ".join(name.replace("-", " ") for name in self.wanted.names)
-            or "a transaction that is seen as a whole"
+            " and ".join(name.replace("-", " ") for name in self.wanted.names) or "atomic visibility of transactions"
         )
         if found.initial >= 0:
             return f"{self.missed(found)}: {names} cannot hold"
@@ -78,4 +77,4 @@ class _Teller(Naming):
     def missed(self, found: SessionClash) -> str:
         reader = self.name(int(self.traced.reads[found.initial, 0]))
         over = self.name(found.seen[0][0].before)
-        return f"So {reader} saw the write of {over}, and read what was there{self.key(found.initial)} at first, before any write"
+        return f"So {reader} saw the write of {over} but read the initial value{self.key(found.initial)}"

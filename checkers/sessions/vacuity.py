@@ -1,8 +1,8 @@
-"""Which guarantees no observation of a history could have refuted.
+"""Detection of session guarantees that hold vacuously.
 
-A guarantee is vacuous in a history if it would hold whatever its reads had returned: any write of the key of those that are
-known to have taken effect, or what was there at first. Only single operations are asked about: of transactions of several
-reads or writes none is called vacuous, nor is writes-follow-reads where an operation does both.
+A guarantee is vacuous in a history if it would hold whichever values the reads had returned, among the initial value
+and the writes known to have taken effect. Only single operations are analyzed. No guarantee is reported as vacuous if a
+transaction has several reads or several writes, nor is writes-follow-reads if an operation both reads and writes.
 """
 
 from __future__ import annotations
@@ -20,20 +20,20 @@ from .guarantees import Guarantees
 
 
 class Vacuity:
-    """One traced history, asked about each guarantee. Transactions are numbered in the order of their sessions.
+    """Determines which guarantees a history could have violated. Transactions must be numbered in session order.
 
-    - Read-your-writes can be refuted when a session writes a key and then reads it.
-    - Monotonic reads can when a session reads a key twice, and somebody else writes it.
-    - Monotonic writes cannot: a read sees what it returned, and what its writer wrote before.
-    - Writes-follow-reads can when writes could have been read that are there because of these reads: that is when keys have
-      a cycle, where a key leads to another one if some session reads the one and then writes the other.
+    - Read-your-writes can be violated if a session writes a key and then reads it.
+    - Monotonic reads can be violated if a session reads a key twice and another transaction writes it.
+    - Monotonic writes alone cannot be violated: a read sees only its source and that session's earlier writes.
+    - Writes-follow-reads can be violated if the key graph has a cycle. It has an edge from one key to another if some
+      session reads the first and then writes the second.
     """
 
     def __init__(self, traced: ReadsFrom) -> None:
         self.traced = traced
 
     def has(self, wanted: Guarantees) -> bool:
-        """Whether guarantees, of which one alone is demanded, could not be refuted by these reads. O(n log n)."""
+        """Return whether `wanted` is a single guarantee that these reads could not have violated. O(n log n)."""
         if len(wanted.names) != 1 or self._has_several:
             return False
         if wanted.own:
@@ -51,18 +51,18 @@ class Vacuity:
         return bool(np.any(np.isin(self.traced.reads[:, 0], self.traced.writes[:, 0])))
 
     def _cells(self, table: Numbers) -> npt.NDArray[np.unsignedinteger[Any]]:
-        """Of each row of a table, its session and key as one number."""
+        """Encode the (session, key) of each row as one number."""
         return narrow(self.traced.session[table[:, 0]] * (len(self.traced.keys) + 1) + table[:, 1])
 
     def _first(self, table: Numbers) -> tuple[npt.NDArray[np.unsignedinteger[Any]], Numbers]:
-        """The distinct cells of rows whose transaction is definite, and of each the first such row."""
+        """Return the distinct (session, key) codes of completed transactions, and the first row of each."""
         rows = np.flatnonzero(self.traced.is_definite[table[:, 0]])
         distinct, first = np.unique(self._cells(table)[rows], return_index=True)
         return distinct, rows[first]
 
     @cached_property
     def _rereads(self) -> bool:
-        """Whether some read is of a key that its session had written before."""
+        """Whether a session reads a key that it wrote earlier."""
         reads, writes = self.traced.reads, self.traced.writes
         written, first = self._first(writes)
         read, last = np.unique(self._cells(reads)[::-1], return_index=True)
@@ -71,7 +71,7 @@ class Vacuity:
 
     @cached_property
     def _reads_twice(self) -> bool:
-        """Whether a session reads a key twice, and a write of neither of the two transactions is of that key."""
+        """Whether two transactions of a session read a key that a third transaction writes."""
         traced, cells = self.traced, self._cells(self.traced.reads)
         order = np.argsort(cells, kind="stable")
         reader, key, _ = traced.reads[order].T
@@ -83,15 +83,15 @@ class Vacuity:
             for chosen in (traced.is_definite[reader], traced.is_definite[reader] & ~writes_too)
         )
         has_earlier, has_alone = definite[:-1] > definite[begins], alone[:-1] > alone[begins]
-        own = writes_too + np.where(has_alone, 0, 1)  # how many of its writes are by the two
+        own = writes_too + np.where(has_alone, 0, 1)  # writes of the key by the two readers
         return bool(np.any(has_earlier & (own < np.bincount(traced.writes[:, 1], minlength=len(traced.keys))[key])))
 
     @cached_property
     def _keys_have_cycle(self) -> bool:
-        """Whether a key leads to itself, by sessions that read a key and then write the next one.
+        """Whether the key graph has a cycle.
 
-        A node for the first read of each key by each session leads to the next one of the session, and from the last one
-        before it to a write.
+        Each session's first read of each key is an auxiliary node. It points to the session's next such node, and each
+        write is reached from the last such node before it.
         """
         traced, keys = self.traced, len(self.traced.keys)
         reader, key = traced.reads[self._first(traced.reads)[1], :2].T
@@ -102,7 +102,7 @@ class Vacuity:
         last = np.searchsorted(session * stride + reader, traced.session[writer] * stride + writer) - 1
         follows = np.append(session, -1)[last] == traced.session[writer]
         node = keys + np.arange(len(reader))
-        goes_on = np.flatnonzero(session[1:] == session[:-1])
-        before = np.concatenate((key, node[goes_on], node[last[follows]]))
-        after = np.concatenate((node, node[goes_on + 1], written[follows]))
+        continues = np.flatnonzero(session[1:] == session[:-1])
+        before = np.concatenate((key, node[continues], node[last[follows]]))
+        after = np.concatenate((node, node[continues + 1], written[follows]))
         return Precedence(keys + len(node), [(before, after)]).is_cyclic

@@ -1,4 +1,4 @@
-"""What shows that session guarantees hold: who sees how far into each session, and the order of writes; with its recheck."""
+"""The witness of session guarantees (visibility and arbitration), and its validator."""
 
 from __future__ import annotations
 
@@ -19,28 +19,28 @@ Limits = npt.NDArray[np.int32]
 
 @dataclass(frozen=True, eq=False)
 class SessionWitness:
-    """An explanation of the reads of a history.
+    """An abstract execution that satisfies session guarantees.
 
-    A read sees what it returned and, session by session, the writes that the session's reads before one place returned, and
-    the writes that the session made before another place.
+    A read sees the write that it returned and, for each session, the writes returned by a prefix of that session's
+    reads and a prefix of that session's writes.
 
     Attributes:
-        wanted: the guarantees that hold.
-        explanation: who sees what, and the order of the writes; it may show more guarantees than are wanted.
+        wanted: The guarantees that hold.
+        explanation: The visibility and arbitration relations, which may satisfy more guarantees than `wanted`.
     """
 
     wanted: Guarantees
     explanation: Visibility
 
     def recheck(self, history: History) -> None:
-        """Check it against the definition. O(n k²) for n reads and writes of k sessions.
+        """Validate the execution against the definitions. O(n k²) for n reads and writes in k sessions.
 
         Raises:
-            ValueError: it does not show that the guarantees hold for this history.
+            ValueError: The execution does not satisfy the guarantees for this history.
         """
         sight = self.explanation.sight
         if history is not sight.traced.history and history != sight.traced.history:
-            raise ValueError("the witness is of another history")
+            raise ValueError("the witness belongs to another history")
         table = _Table(sight.traced, sight.limits)
         table.check_visibility(self.wanted)
         for order, readers in zip(self.explanation.orders, self.explanation.readers, strict=True):
@@ -48,13 +48,13 @@ class SessionWitness:
         table.check_scopes(self.explanation.readers)
 
 
-def _demand(holds: bool, what: str) -> None:  # noqa: FBT001  # a condition and what is wrong without it
+def _demand(holds: bool, what: str) -> None:  # noqa: FBT001  # like assert
     if not holds:
-        raise ValueError(f"the witness does not hold: {what}")
+        raise ValueError(f"invalid witness: {what}")
 
 
 class _Table:
-    """Rows by session and place, with what each reader sees: of each session, the reads and the writes before two places."""
+    """Transactions by session and position, with each reader's visible prefix of every session's reads and writes."""
 
     def __init__(self, traced: ReadsFrom, limits: Limits) -> None:
         self.traced = traced
@@ -72,7 +72,7 @@ class _Table:
         )
 
     def _count(self, members: Numbers, limit: Numbers | Limits) -> Numbers:
-        """How many of a session's members stand before a place."""
+        """Return the number of `members` whose session position is below each limit."""
         found: Numbers = np.searchsorted(self.traced.position[members], limit)
         return found
 
@@ -83,7 +83,7 @@ class _Table:
     # --- visibility
 
     def check_visibility(self, wanted: Guarantees) -> None:
-        """What each read sees is closed under the rules of the guarantees."""
+        """Check that visibility is closed under the rules of the guarantees."""
         for session in range(self.lanes):
             here = self._here(self.readers, session)
             if wanted.own:
@@ -103,18 +103,18 @@ class _Table:
         _demand(bool(np.all(self.limits[self.row_of[rows[some]], column] > last)), what)
 
     def _seen_by(self, session: int) -> Limits:
-        """What the reads of a session see, all up to each of them taken together."""
+        """Return the cumulative visibility of each prefix of a session's reads."""
         found: Limits = np.maximum.accumulate(self.limits[self.row_of[self.readers_of[session]]], axis=0)
         return found
 
     def _covers(self, rows: Numbers, sums: Limits, count: Numbers) -> None:
-        """Each row sees at least what the first so many of the members see."""
+        """Check that each row sees everything that the first `count` members see."""
         some = count > 0
         holds = bool(np.all(self.limits[self.row_of[rows[some]]] >= sums[count[some] - 1]))
-        _demand(holds, "who sees something does not see what comes with it")
+        _demand(holds, "visibility is not closed under the guarantees")
 
     def _needs(self, wanted: Guarantees) -> Limits:
-        """Of each transaction that writes: how far whoever sees it must see."""
+        """Return, for each writing transaction, the prefixes that must be visible wherever it is visible."""
         need = np.zeros((len(self.traced), 2 * self.lanes), dtype=np.int32)
         writers = np.unique(self.traced.writes[:, 0])
         for session in range(self.lanes):
@@ -129,7 +129,7 @@ class _Table:
                     if column == session:
                         need[some] = np.maximum(need[some], self._seen_by(session)[last])
                     need[some, column] = np.maximum(need[some, column], self.traced.position[members[last]] + 1)
-        if wanted.joined:  # who sees what was written after a read of its own sees what that saw
+        if wanted.joined:  # a write also depends on its own transaction's reads
             both = np.intersect1d(writers, self.readers)
             need[both] = np.maximum(need[both], self.limits[self.row_of[both]])
             lane = self.lane[both]
@@ -137,11 +137,13 @@ class _Table:
         return need
 
     def _check_writes(self, need: Limits) -> None:
-        """Whoever sees a write sees what that needs."""
+        """Check that a read that sees a write also sees that write's dependencies."""
         of_reader = np.zeros_like(self.limits)
         reader, _, source = self.traced.reads[self.traced.reads[:, 2] != INITIAL].T
         np.maximum.at(of_reader, self.row_of[reader], need[source])
-        _demand(bool(np.all(self.limits >= of_reader)), "who read a write does not see what comes with it")
+        _demand(
+            bool(np.all(self.limits >= of_reader)), "a read does not see the dependencies of the write that it returned"
+        )
         for session in range(self.lanes):
             readers, writers = self.readers_of[session], self.writers_of[session]
             for column, members, needed in (
@@ -154,7 +156,7 @@ class _Table:
     # --- arbitration
 
     def check_scopes(self, explained: Sequence[Numbers]) -> None:
-        """The reads of everything that a session completed share an order, and what it did not complete shares one with those before."""
+        """Check that one order explains each session's completed reads, and each indeterminate read with the earlier ones."""
         by_lane = dict(enumerate(self.readers_of))
         for lane, readers_of in by_lane.items():
             mine = readers_of
@@ -164,10 +166,10 @@ class _Table:
             _demand(any(np.all(np.isin(mine, readers)) for readers in explained), f"no order explains lane {lane}")
 
     def check_order(self, wanted: Guarantees, order: Numbers, readers: Numbers) -> None:
-        """The order of writes is one that the guarantees allow, and it explains what these have read."""
+        """Check that an arbitration order satisfies the guarantees and explains the reads of `readers`."""
         writers = np.unique(self.traced.writes[:, 0])
-        _demand(np.array_equal(np.sort(order), writers), "the order is not one of all writes")
-        rank = np.full(len(self.traced) + 1, -1)  # of INITIAL, too
+        _demand(np.array_equal(np.sort(order), writers), "the order is not a permutation of the writes")
+        rank = np.full(len(self.traced) + 1, -1)  # the last element is for INITIAL
         rank[order] = np.arange(len(order))
         latest = self._latest(rank)
         for each in range(self.lanes):
@@ -188,7 +190,7 @@ class _Table:
         _demand(bool(np.all(rank[writers[some]] > highest)), "a write is ordered before what it must follow")
 
     def _latest(self, rank: Numbers) -> Numbers:
-        """The rank of the last of all writes that each reader sees."""
+        """Return the highest rank among the writes that each reader sees."""
         reader, _, source = self.traced.reads.T
         own = np.full(len(self.readers), -1)
         np.maximum.at(own, self.row_of[reader], rank[source])
@@ -205,7 +207,7 @@ class _Table:
         return found
 
     def _check_returned(self, rank: Numbers, readers: Numbers) -> None:
-        """Each of these read the last write of each key that it saw."""
+        """Check that each read returned the last visible write of its key."""
         reader, key, source = self.traced.reads.T
         chosen = np.flatnonzero(np.isin(reader, readers))
         members = self._by_key()
@@ -218,7 +220,7 @@ class _Table:
         _demand(bool(np.array_equal(found, rank[source[chosen]])), "a read saw a write after the one that it returned")
 
     def _by_key(self) -> list[tuple[Numbers, Numbers, Numbers]]:
-        """For what each session read, and for what it wrote: the writes, at which place, of which key."""
+        """Return (writers, positions, keys) for the writes that each session read, then for those that it made."""
         writer, key = self.traced.writes.T
         reader, _, source = self.traced.reads.T
         keys_of: dict[int, list[int]] = {}
@@ -238,10 +240,10 @@ class _Table:
         return [*((each[0], each[1], each[2]) for each in read), *written]
 
 
-def _last_of_key(  # a list of writes, and reads that see a beginning of it
+def _last_of_key(
     rows: Numbers, at: Numbers, keys: Numbers, rank: Numbers, key: Numbers, limit: Limits, reader: Numbers
 ) -> Numbers:
-    """The rank of the last write of its key that each reader sees in a list, its own aside; -1 where there is none."""
+    """Return the highest rank of a write of `key` in each reader's visible prefix, excluding its own, or -1."""
     order = np.lexsort((at, keys))
     rows, at, keys = rows[order], at[order], keys[order]
     stride = int(max(at.max(initial=0), limit.max(initial=0))) + 1
@@ -257,7 +259,7 @@ def _last_of_key(  # a list of writes, and reads that see a beginning of it
 
 
 def _beside(traced: ReadsFrom, rank: Numbers) -> Numbers:
-    """For each read, the rank of the last write of its key among those from which its transaction read, or -1."""
+    """Return, for each read, the highest rank of a write of its key among its transaction's sources, or -1."""
     found = np.full(len(traced.reads), -1)
     written = {(row, key) for row, key in traced.writes.tolist()}
     several = np.bincount(traced.reads[:, 0], minlength=len(traced))[traced.reads[:, 0]] > 1

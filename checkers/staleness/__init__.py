@@ -1,4 +1,4 @@
-"""How stale are reads of registers: what is promised of each, and the least bounds that explain them all together."""
+"""Staleness checkers for registers: safe and regular semantics, k-atomicity, delta-atomicity and t-visibility."""
 
 from .decision import decide
 

@@ -1,4 +1,4 @@
-"""The verdicts on how stale reads are."""
+"""Entry point for the staleness models of registers."""
 
 from __future__ import annotations
 
@@ -44,30 +44,31 @@ UNITS: Final[Mapping[Bounded, str]] = {"k": "k", "delta": "delta_ns", "t": "t_ns
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
-    """The verdicts of models of registers, by id.
+    """Return the verdict for each model in `ids`.
 
-    A model with a bound holds when some bound makes it hold: the least one is the evidence, and it is Undecided where that
-    is not known. What refutes such a model is what no bound allows, such as a value that nobody wrote; a given bound is a
-    question for `NoStalerThan`.
+    A bounded model holds if some bound satisfies it. The evidence gives the least bound, and the verdict is undecided
+    if that bound could not be determined. Only anomalies that no bound allows, such as thin-air reads, refute it. Use
+    `NoStalerThan` to check a specific bound.
     """
     case = RegisterHistory(history, outside)
     return {each: _answered(case, each, _CHECKS[each]) for each in ids}
 
 
 class NoStalerThan:
-    """Whether reads are no staler than a bound.
+    """Checks that reads satisfy a staleness bound.
 
     Args:
-        k: reads return one of the last k values, in one order of all operations in real time (k-atomic; 1: linearizable).
-        delta_ns: reads are those of a linearizable register if each of them may have begun so much earlier (delta-atomic).
-        t_ns: reads see all writes that returned more than this before they began, and return the last that they see, with
-            writes in real time (t-visible). All operations see what returned so long before they began, and no two see
-            each other, so that a read may not return what was written more than this after it, either.
-        outside: what a value may be that nobody wrote; see `reads_from`.
-        steps_max: of the search for an order for k > 1, for each register and k.
+        k: k-atomicity. In some order that respects real time, each read returns one of the last k values. With k=1 this
+            is linearizability.
+        delta_ns: Delta-atomicity. The history is linearizable if each read may have been invoked this much earlier.
+        t_ns: t-visibility. A read sees all writes that completed more than this long before its invocation and returns
+            the last one, in an order of writes that respects real time. The same holds for what writes see, and
+            visibility is acyclic, so a read also cannot return a write invoked more than this long after it.
+        outside: The possible sources of values other than the history's writes (see `reads_from`).
+        steps_max: The step limit of the search for k > 1, per register and k.
 
     Raises:
-        UsageError: not exactly one of the bounds is given, or it is too low to mean anything.
+        UsageError: The number of bounds given is not one, or the bound is too low.
     """
 
     def __init__(
@@ -82,19 +83,17 @@ class NoStalerThan:
         given: dict[Bounded, int | None] = {"k": k, "delta": delta_ns, "t": t_ns}
         bounds = [(measure, bound) for measure, bound in given.items() if bound is not None]
         if len(bounds) != 1:
-            raise UsageError("give one bound: k, delta_ns or t_ns")
+            raise UsageError("pass exactly one bound: k, delta_ns or t_ns")
         self.measure, self.bound = bounds[0]
         if self.bound < (self.measure == "k"):
-            raise UsageError(
-                f"{UNITS[self.measure]} is {self.bound}, and the least that means anything is {int(self.measure == 'k')}"
-            )
+            raise UsageError(f"{UNITS[self.measure]} must be at least {int(self.measure == 'k')}, got {self.bound}")
         self.outside, self.steps_max = outside, steps_max
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict; the same for the same history, everywhere.
+        """Return the verdict, which is deterministic.
 
         Raises:
-            MalformedHistory: it is no history.
+            MalformedHistory: The events cannot be paired.
         """
         case = RegisterHistory(history, self.outside)
         return _answered(case, MODEL_OF[self.measure], self._decide)
@@ -113,8 +112,8 @@ class NoStalerThan:
         return Upheld(witness=_witness(case, self.measure, measured), method=method, evidence=evidence)
 
     def _anomaly(self, case: RegisterHistory, measured: Measured) -> Anomaly:
-        """Told of the smallest part that is too stale by itself."""
-        assert measured.tight is not None, "more than the least bound there is has a reason"
+        """Return the anomaly of a minimal subhistory that exceeds the bound."""
+        assert measured.tight is not None, "a nontrivial lower bound has a proof"
         begin_with = _involved(case.traced, measured.tight)
         smallest = minimal_history(
             case.history, lambda history: self._fails(history, case.assumed), begin_with=begin_with
@@ -122,7 +121,7 @@ class NoStalerThan:
         return replace(self._told(RegisterHistory(smallest, self.outside)), history=smallest)
 
     def _fails(self, history: History, assumed: frozenset[Any]) -> bool:
-        """Whether it is too stale, and not for taking a write that was left out for one outside."""
+        """Return whether a subhistory exceeds the bound without treating a removed write as external."""
         case = RegisterHistory(history, self.outside)
         try:
             return case.odd() is None and case.assumed <= assumed and self._exceeds(case)
@@ -136,19 +135,19 @@ class NoStalerThan:
 
     def _told(self, case: RegisterHistory) -> Anomaly:
         tight = measure(case, self.measure, self.steps_max).tight
-        assert tight is not None, "what is left is still too stale"
+        assert tight is not None, "the shrunk history still exceeds the bound"
         if self.measure == "k" and self.bound > 1:
             return tell_crowd(case.traced, tight.register, self.bound)
         if len(tight.clusters) == 1:
             found = case.future()
-            assert found is not None, "a single cluster is too stale by a read from the future"
+            assert found is not None, "a single cluster exceeds the bound only through a future read"
             return found
         spans = case.places if self.measure == "k" else case.times
         return Pair(case.traced, spans, tight, self.measure, 0 if self.measure == "k" else self.bound).anomaly()
 
 
 def measure(case: RegisterHistory, what: Bounded, steps_max: int | None = None) -> Measured:
-    """The least bound of a history without reads that no bound allows."""
+    """Return the least bound. The history must have no anomaly that every bound forbids."""
     if what == "k":
         return least_k(case.places, case.placed, steps_max)
     return (least_delta if what == "delta" else least_t)(case.times, case.timed)
@@ -156,8 +155,8 @@ def measure(case: RegisterHistory, what: Bounded, steps_max: int | None = None) 
 
 def _answered(case: RegisterHistory, model: str, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
     try:
-        told = _told_by_safe(case) if model == "register.safe" else case
-        verdict = replace(_excused(told, check(case), check), consistency=model, **case.common)
+        checked = _told_by_safe(case) if model == "register.safe" else case
+        verdict = replace(_excused(checked, check(case), check), consistency=model, **case.common)
         if isinstance(verdict, Upheld):
             verdict = proven(case.traced, verdict)
         return in_own_order(
@@ -169,15 +168,17 @@ def _answered(case: RegisterHistory, model: str, check: Callable[[RegisterHistor
 
 
 def _told_by_safe(case: RegisterHistory) -> RegisterHistory:
-    """What reads of safe registers tell; not how a register began, where a cas may have written while somebody read that."""
-    owed = case.owed()
-    if owed.traced.fixed and any(each.action == "cas" and each.is_pending for each in owed.history.operations):
-        return replace(owed, given=replace(owed.traced, fixed=frozenset()))
-    return owed
+    """Restrict a history to what safe semantics constrain. A pending cas makes inferred initial values uncertain."""
+    constrained = case.owed()
+    if constrained.traced.fixed and any(
+        each.action == "cas" and each.is_pending for each in constrained.history.operations
+    ):
+        return replace(constrained, given=replace(constrained.traced, fixed=frozenset()))
+    return constrained
 
 
 def _excused(case: RegisterHistory, verdict: Verdict, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
-    """The verdict, but open where something that is not known of the history would explain the anomaly."""
+    """Turn Refuted into Undecided if an unknown initial value or an external write could explain the anomaly."""
     if not isinstance(verdict, Refuted):
         return verdict
 
@@ -189,7 +190,7 @@ def _excused(case: RegisterHistory, verdict: Verdict, check: Callable[[RegisterH
 
 
 def _involved(traced: ReadsFrom, tight: Tight) -> list[Any]:
-    """The operations of clusters."""
+    """Return the operations in the clusters that prove the lower bound."""
     register = tight.register
     members = set(register.write[np.asarray(tight.clusters, dtype=np.int64)].tolist())
     key = int(register.key[0])
@@ -202,20 +203,20 @@ def _involved(traced: ReadsFrom, tight: Tight) -> list[Any]:
 
 
 def _safe(case: RegisterHistory) -> Verdict:
-    owed = case.owed()
-    verdict = _of_single_reads(owed, owed.alone(), owed.odd())
+    constrained = case.owed()
+    verdict = _of_single_reads(constrained, constrained.alone(), constrained.odd())
     if isinstance(verdict, Refuted) and (unsure := _perhaps_during(case.history, verdict.anomaly.operations)):
-        raise NotApplicable("a cas without an outcome may have written while others read", (unsure,))
+        raise NotApplicable("an indeterminate cas may have written concurrently with a read", (unsure,))
     verdict = replace(verdict, evidence={**verdict.evidence, "reads": len(case.traced.reads)})
     if isinstance(verdict, Upheld) and not verdict.evidence["judged"] and len(case.traced.reads):
         return vacuous(
-            verdict, "nothing was proven: each read overlapped a write, and then a safe register returns anything"
+            verdict, "nothing was proven: every read overlapped a write, so a safe register may return anything"
         )
     return verdict
 
 
 def _perhaps_during(history: History, readers: Sequence[Operation]) -> Operation | None:
-    """A cas that nobody completed, and that may have been open while one of these was."""
+    """Return a pending cas that may be concurrent with one of `readers`, or None."""
     pending = [each for each in history.operations if each.action == "cas" and each.is_pending]
     return next((each for each in pending if any(not reader.precedes(each) for reader in readers)), None)
 
@@ -233,7 +234,7 @@ def _of_single_reads(case: RegisterHistory, rows: Any, anomaly: Anomaly | None) 
 
 
 def _measured(what: Bounded, case: RegisterHistory) -> Verdict:
-    """Holds with the least bound that makes it hold."""
+    """Return the verdict for a bounded model, with the least bound as evidence."""
     anomaly = case.odd() or (None if what == "t" else case.future())
     if anomaly is not None:
         return Refuted(anomaly, method="zones")
@@ -252,7 +253,7 @@ _CHECKS: Final[Mapping[str, Callable[[RegisterHistory], Verdict]]] = {
 
 
 def _open(measured: Measured) -> str:
-    return f"the steps ran out: the least k lies between {measured.lower} and {measured.upper}"
+    return f"step limit reached: the least k is between {measured.lower} and {measured.upper}"
 
 
 def _evidence(what: Bounded, measured: Measured) -> dict[str, Value]:
@@ -263,7 +264,7 @@ def _evidence(what: Bounded, measured: Measured) -> dict[str, Value]:
 
 
 def _witness(case: RegisterHistory, what: Bounded, measured: Measured) -> Orders | Arbitration:
-    """The orders that suit the least bound."""
+    """Return the witness for the least bound."""
     traced = case.traced
     if what == "t":
         writes = [order_of_writes(*each) for each in measured.orders]
@@ -279,13 +280,13 @@ def _witness(case: RegisterHistory, what: Bounded, measured: Measured) -> Orders
 def _by_register(
     traced: ReadsFrom, placed: Sequence[Placed]
 ) -> tuple[tuple[tuple[Value, Entries], ...], tuple[Value, ...]]:
-    """What witnesses say of each register, without what was there at first, and what was written outside."""
+    """Return each register's witness order without the initial value, and the externally written values."""
     if not placed:
         return (), ()
     transactions, keys = (np.concatenate(column) for column in zip(*placed, strict=True))
-    is_told = transactions != INITIAL
-    told, outside = entries(traced, transactions[is_told])
+    is_listed = transactions != INITIAL
+    listed, outside = entries(traced, transactions[is_listed])
     begins = np.flatnonzero(np.diff(keys, prepend=-1))
-    bounds = np.append(0, np.cumsum(is_told))[np.append(begins, len(keys))].tolist()
+    bounds = np.append(0, np.cumsum(is_listed))[np.append(begins, len(keys))].tolist()
     names = (traced.keys[key] for key in keys[begins].tolist())
-    return tuple((name, told[begin:end]) for name, (begin, end) in zip(names, pairwise(bounds), strict=True)), outside
+    return tuple((name, listed[begin:end]) for name, (begin, end) in zip(names, pairwise(bounds), strict=True)), outside

@@ -1,4 +1,4 @@
-"""The least bounds at which reads are fresh enough: k versions, delta and t in ns, each with what proves it on both sides."""
+"""Computation of the least staleness bounds (k, delta and t), each with a witness and a lower-bound proof."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from .witness import Entries, observed, tell
 from .zones import Zones
 
 STEPS_MAX: Final = 200_000
-"""How many clusters of a register may be placed for each k, where it has no more than an eighth of that."""
+"""Default step limit per register and k. Large registers get 8 steps per cluster instead."""
 
 
 @dataclass(frozen=True, eq=False)
 class Tight:
-    """Why one less is not enough: two clusters that come before each other, or several of one register that have no order.
+    """A proof that a smaller bound fails: two mutually preceding clusters, or a set of clusters without an order.
 
     Attributes:
-        register: whose clusters they are.
-        found: the clusters, and perhaps more than are needed.
-        k, steps_max: among how many values reads do not find their own, and of the searches that find the needed ones; 0
-            where all are.
+        register: The clusters that `found` indexes.
+        found: The clusters of the proof, possibly more than necessary.
+        k: The k for which they have no order, or 0 if `found` needs no shrinking.
+        steps_max: The step limit of each search during shrinking.
     """
 
     register: Clusters
@@ -39,19 +39,20 @@ class Tight:
 
     @cached_property
     def clusters(self) -> Sequence[int]:
-        """Those that are needed, as far as the steps tell."""
+        """The clusters of the proof, shrunk as far as the step limit allows."""
         return _cut(self.register, self.found, self.k, self.steps_max) if self.k else self.found
 
 
 @dataclass(frozen=True, eq=False)
 class Measured:
-    """A least bound.
+    """The result of computing a least bound.
 
     Attributes:
-        lower, upper: it is known to lie from here to there.
-        orders: clusters of some registers at a time, in an order that suits the upper bound, one register after the other.
-        tight: why less than the lower bound is not enough; None where that is the least that there is.
-        steps: how many clusters the search has placed.
+        lower: A lower bound on it.
+        upper: An upper bound on it.
+        orders: For each batch of registers, an order of the clusters that satisfies `upper`, sorted by register.
+        tight: The proof of `lower`, or None if that is the smallest possible value.
+        steps: The number of search steps used.
     """
 
     lower: int
@@ -62,12 +63,12 @@ class Measured:
 
 
 def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = None) -> Measured:
-    """The least k for which registers are k-atomic. O(n log n) for k = 1; see `orders` for more.
+    """Compute the least k for which all registers are k-atomic. O(n log n) for k = 1; see `k_atomicity` otherwise.
 
     Args:
-        spans: when transactions were open.
-        parts: the clusters, of as many registers at a time as fit on one axis.
-        steps_max: of the search, for each register and k.
+        spans: The transactions' intervals.
+        parts: The clusters, in batches of registers that fit on one axis.
+        steps_max: The step limit of the search, per register and k.
     """
     found, orders = list[_OfOne](), list[tuple[Clusters, Numbers]]()
     for part in parts:
@@ -90,7 +91,7 @@ def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = Non
 
 @dataclass(eq=False)
 class _OfOne:
-    """What is known so far of a register that is not atomic."""
+    """The current bounds on k for one non-atomic register."""
 
     lower: int
     upper: int
@@ -104,29 +105,29 @@ def _tightest(found: Sequence[_OfOne]) -> Tight | None:
 
 
 def _k_of(spans: Spans, register: Clusters, steps_max: int | None) -> _OfOne:
-    budget = steps_max if steps_max is not None else max(STEPS_MAX, 8 * len(register))
+    step_limit = steps_max if steps_max is not None else max(STEPS_MAX, 8 * len(register))
     known = _bounds(spans, register)
     k = known.lower
     while known.lower < known.upper:
-        search = Search(register.began, register.first_end, register.last_read, k, steps_max=budget)
+        search = Search(register.began, register.first_end, register.last_read, k, steps_max=step_limit)
         try:
-            answer = search.order()
+            result = search.order()
         except StepsRanOut:
             break
         finally:
             known.steps += search.steps
-        if isinstance(answer, Unplaced):
-            known.lower, known.tight = k + 1, Tight(register, answer.clusters, k, budget)
+        if isinstance(result, Unplaced):
+            known.lower, known.tight = k + 1, Tight(register, result.clusters, k, step_limit)
         else:
-            known.upper, known.order = k, answer
+            known.upper, known.order = k, result
         k = (known.lower + known.upper) // 2
     return known
 
 
 def _bounds(spans: Spans, register: Clusters) -> _OfOne:
-    """What is known without a search: where a replica lags, that is nearly all."""
+    """Return the bounds on k that need no search. They are nearly tight for a lagging replica."""
     conflict = atomic_zones(spans, register).conflict(0)
-    assert conflict is not None, "only registers with a conflict are looked at by themselves"
+    assert conflict is not None, "only registers with a conflict are measured individually"
     end, read = register.first_end, register.last_read
     by_end, upper = np.argsort(end, kind="stable").tolist(), max(2, upper_bound(end, read))
     lower, shows = lower_bound(register.began, end, read)
@@ -137,7 +138,7 @@ def _bounds(spans: Spans, register: Clusters) -> _OfOne:
 
 
 def _cut(register: Clusters, unplaced: Sequence[int], k: int, steps_max: int) -> Sequence[int]:
-    """Clusters without an order, from the shortest stretch of ends that has none: O(log n) searches."""
+    """Shrink clusters without an order to a short contiguous range without one, using O(log n) searches."""
 
     def fits(clusters: Sequence[int]) -> bool:
         part = register.take(np.asarray(clusters, dtype=np.int64))
@@ -154,12 +155,12 @@ def _cut(register: Clusters, unplaced: Sequence[int], k: int, steps_max: int) ->
 
 
 def atomic_zones(spans: Spans, part: Clusters) -> Zones:
-    """Everything that precedes anything comes before it."""
+    """Return the zones for atomicity, in which every real-time precedence orders two clusters."""
     return _zones(spans, part, part.first_end)
 
 
 def visible_zones(spans: Spans, part: Clusters) -> Zones:
-    """A write comes before those that began when it had ended, and before what a read returned that must see it."""
+    """Return the zones for t-visibility, in which only the completion of a write orders its cluster before another."""
     return _zones(spans, part, part.ended)
 
 
@@ -168,26 +169,27 @@ def _zones(spans: Spans, part: Clusters, end: Numbers) -> Zones:
 
 
 def least_delta(spans: Spans, parts: Iterable[Clusters]) -> Measured:
-    """How far reads must be moved back, in ns, so that they are those of a linearizable register.
+    """Compute the least delta in nanoseconds by which reads must start earlier for linearizability.
 
-    O(n log n) for each bound that is tried.
+    O(n log n) for each bound tried.
     """
     return _least([(part, atomic_zones(spans, part)) for part in parts], 0)
 
 
 def least_t(spans: Spans, parts: Iterable[Clusters]) -> Measured:
-    """How long after its end a write may go unseen, in ns. O(n log n) for each bound that is tried.
+    """Compute the least t in nanoseconds for which writes may stay invisible. O(n log n) for each bound tried.
 
-    A write that began after the end of a read that returned it must not see that read, in turn, lest both see each other.
+    A write invoked after the completion of a read that returned it must not see that read, or visibility would be
+    cyclic.
     """
-    kept = list(parts)
+    batches = list(parts)
     least, tight = 0, None
-    for part in kept:
+    for part in batches:
         ahead = part.began - part.first_read_end
         first = int(np.argmax(ahead))
         if ahead[first] > least:
             least, tight = int(ahead[first]), Tight(part, (first,))
-    found = _least([(part, visible_zones(spans, part)) for part in kept], least)
+    found = _least([(part, visible_zones(spans, part)) for part in batches], least)
     return found if found.tight is not None else Measured(found.lower, found.upper, found.orders, tight)
 
 
@@ -203,23 +205,24 @@ def _least(parts: Sequence[tuple[Clusters, Zones]], at_least: int) -> Measured:
 # --- from clusters to operations
 
 Placed: TypeAlias = tuple[Numbers, Numbers]
-"""Transactions in an order of the operations on registers, one register after the other, and the register of each."""
+"""Transactions in witness order, sorted by register, and the register of each."""
 
 
 def order_of_writes(part: Clusters, order: Numbers) -> Placed:
-    """The writes of clusters in this order."""
     return part.write[order], part.key[order]
 
 
 def order_of_operations(traced: ReadsFrom, spans: Spans, part: Clusters, order: Numbers, moved: int = 0) -> Placed:
-    """All operations on registers: each read behind the last of its own write and of all that precedes it.
+    """Expand an order of clusters into an order of operations.
+
+    Each read is placed after its own write and after all writes that must precede it.
 
     Args:
-        traced: the history, by register.
-        spans: when transactions were open.
-        part: clusters of registers.
-        order: of the clusters.
-        moved: how far reads are moved back.
+        traced: The history, sorted by register.
+        spans: The transactions' intervals.
+        part: The clusters of a batch of registers.
+        order: The order of the clusters.
+        moved: How much earlier reads may start.
     """
     first, last_key = part.key[[0, -1]].tolist()
     place = np.empty(len(part), dtype=np.int64)
@@ -237,7 +240,7 @@ def order_of_operations(traced: ReadsFrom, spans: Spans, part: Clusters, order: 
 
 
 def entries(traced: ReadsFrom, transactions: Numbers) -> tuple[Entries, tuple[Value, ...]]:
-    """What a witness says of transactions, and what those from outside wrote."""
+    """Return the witness entries of these transactions, and the values of the external writes among them."""
     found = traced.invocations[transactions]
     outside = np.flatnonzero(found == OUTSIDE)
     found[outside] = np.arange(-len(outside), 0)
@@ -245,7 +248,7 @@ def entries(traced: ReadsFrom, transactions: Numbers) -> tuple[Entries, tuple[Va
 
 
 def came(traced: ReadsFrom, transaction: int) -> Value:
-    """What somebody read who read from a transaction from outside."""
+    """Return the value of an external write, taken from a read that returned it."""
     row = int(np.flatnonzero(traced.reads[:, 2] == transaction)[0])
     reader = int(traced.reads[row, 0])
     return tell(observed(traced.operation(reader), traced.history)).seen[

@@ -1,17 +1,21 @@
-"""An order of clusters in which every read finds what it returned among the last k values, or that there is none.
+"""Backtracking search for a k-atomic order of the clusters of one register.
 
-With `began` of its write, `end`, the first end of an operation in it, and `read`, the last beginning of a read, an order of
-the clusters of one register is that of a k-atomic history exactly where
+For a cluster, let `began` be the invocation of its write, `end` its earliest completion, and `read` the latest
+invocation of its reads. An order of the clusters is k-atomic if and only if:
 
-- a stands before b if `end_a < began_b` (something of a precedes the write of b), and
-- all b with `end_b < read_a` stand at most k - 1 places behind a (something of each precedes a read of a).
+- a comes before b whenever `end_a < began_b`, and
+- every b with `end_b < read_a` comes at most k - 1 positions after a.
 
-Operations then fit in: a read stands behind the last of its own write and of everything that precedes it.
+The second rule creates *obligations*: clusters that must be placed soon. A prefix without open obligations never needs
+backtracking, because removing its clusters from any solution leaves a solution for the rest. The search therefore
+builds such segments one at a time and backtracks only within a segment. Each read then fits after its own write and
+after everything that precedes it.
 
-A part of the order that is owed nothing (all that must follow soon has followed) never has to be taken back: what is left
-of a solution without it is one of the rest. So the search builds such parts, and goes back inside of one only. For k = 2
-there is no choice inside of one, and this is LBT (Golab, Hurwitz and Li, On the k-Atomicity-Verification Problem, 2013):
-O(c n) where at most c writes are open at once, but for parts that fail late. For more it is exponential at worst.
+Source: for k = 2 a segment involves no choice, and this is LBT (Golab, Hurwitz and Li, "On the k-Atomicity-Verification
+Problem", 2013).
+
+Cost: O(c n) for k = 2 with at most c concurrent writes, except for segments that fail late. Exponential at worst for k
+> 2.
 """
 
 from __future__ import annotations
@@ -25,23 +29,23 @@ import numpy as np
 from ..reads_from.traced import Numbers
 
 Owed: TypeAlias = tuple[tuple[int, int, int], ...]
-"""A moment, a number of places and a count: so many unplaced clusters end before that moment, and must stand in these places."""
+"""Triples (time, slots, count): `count` unplaced clusters end before `time` and must fill the next `slots` positions."""
 
 NOTHING_OWED: Final[Owed] = ()
 
 
 class StepsRanOut(Exception):
-    """Nobody knows whether there is an order."""
+    """The search reached its step limit."""
 
 
 class Unplaced(NamedTuple):
-    """No order, since these clusters alone have none."""
+    """A set of clusters that has no k-atomic order."""
 
     clusters: Sequence[int]
 
 
 def upper_bound(end: Numbers, read: Numbers) -> int:
-    """A k that suffices: that of the order by ends, which is always allowed. O(n log n)."""
+    """Return the k of the order by earliest completion, which is always valid. O(n log n)."""
     by_end = np.sort(end)
     place = np.empty(len(end), dtype=np.int64)
     place[np.argsort(end, kind="stable")] = np.arange(len(end))
@@ -49,9 +53,10 @@ def upper_bound(end: Numbers, read: Numbers) -> int:
 
 
 def lower_bound(began: Numbers, end: Numbers, read: Numbers) -> tuple[int, int]:
-    """A k below which there is no order, and the cluster that shows it by itself. O(n log n).
+    """Return a lower bound on k and the cluster that proves it. O(n log n).
 
-    All that began when the cluster had ended, and ended before its last read began, stands between them.
+    Every cluster that began after this one ended, and ended before its last read began, lies between its write and that
+    read.
     """
     between = np.searchsorted(np.sort(end), read) - np.searchsorted(np.sort(began), end, side="right")
     shows = int(np.argmax(between))
@@ -59,12 +64,14 @@ def lower_bound(began: Numbers, end: Numbers, read: Numbers) -> tuple[int, int]:
 
 
 class Search:
-    """One question about one register.
+    """The search for one register and one k.
 
     Args:
-        began, end, read: of each cluster, as above.
-        k: among how many values a read may find its own.
-        steps_max: how many clusters may be tried at a place; what is owed to others before it counts, too.
+        began: The invocation of each cluster's write.
+        end: The earliest completion in each cluster.
+        read: The latest invocation of each cluster's reads.
+        k: The number of most recent values that a read may return.
+        steps_max: The step limit. Each placement and each obligation update is one step.
     """
 
     def __init__(self, began: Numbers, end: Numbers, read: Numbers, k: int, *, steps_max: int) -> None:
@@ -74,10 +81,10 @@ class Search:
         self.by_began = _List(np.argsort(began, kind="stable").tolist())
 
     def order(self) -> list[int] | Unplaced:
-        """The order, or clusters that have none.
+        """Return a k-atomic order, or clusters that have none.
 
         Raises:
-            StepsRanOut: neither was found in time.
+            StepLimitReached: The search reached its step limit.
         """
         order: list[int] = []
         while len(order) < len(self.end):
@@ -88,35 +95,35 @@ class Search:
         return order
 
     def _part(self) -> list[int] | None:
-        """The next clusters of the order, owed nothing in the end; None where there are none."""
+        """Return the next segment of the order, which leaves no open obligations, or None if there is none."""
         part: list[int] = []
         failed: set[tuple[frozenset[int], Owed]] = set()
         frames = [(iter(self._candidates(NOTHING_OWED)), NOTHING_OWED)]
         while frames:
-            candidates, owed = frames[-1]
+            candidates, obligations = frames[-1]
             candidate = next(candidates, None)
             if candidate is None:
                 frames.pop()
                 if part:
-                    if self.k > 2:  # otherwise nothing can be come by in two ways
-                        failed.add((frozenset(part), owed))
+                    if self.k > 2:  # for k = 2 no state is reached twice
+                        failed.add((frozenset(part), obligations))
                     self._put_back(part.pop())
                 continue
             self._place(candidate)
-            now_owed = self._owed(owed, candidate)
-            if now_owed is None or (self.k > 2 and (frozenset((*part, candidate)), now_owed) in failed):
+            updated = self._owed(obligations, candidate)
+            if updated is None or (self.k > 2 and (frozenset((*part, candidate)), updated) in failed):
                 self._put_back(candidate)
                 continue
             part.append(candidate)
-            if not now_owed:
+            if not updated:
                 return part
-            frames.append((iter(self._candidates(now_owed)), now_owed))
+            frames.append((iter(self._candidates(updated)), updated))
         return None
 
-    def _candidates(self, owed: Owed) -> list[int]:
-        """What may stand next: nothing unplaced precedes its write, and no debt becomes too large."""
+    def _candidates(self, obligations: Owed) -> list[int]:
+        """Return the clusters that may come next: those without unplaced predecessors that keep all obligations feasible."""
         first = self.by_end.first()
-        tight = [before for before, places, count in owed if count == places]
+        tight = [before for before, places, count in obligations if count == places]
         if not tight:
             found = []
             for cluster in self.by_began:
@@ -128,12 +135,12 @@ class Search:
         wanted = islice(self.by_end, self._count(limit, self.k))
         return [cluster for cluster in wanted if self.began[cluster] <= self.end[first]]
 
-    def _owed(self, owed: Owed, placed: int) -> Owed | None:
-        """What is owed when this has been placed; None where it can no longer be paid."""
+    def _owed(self, obligations: Owed, placed: int) -> Owed | None:
+        """Return the obligations after placing a cluster, or None if they cannot be met."""
         left = []
-        self.steps += len(owed)
+        self.steps += len(obligations)
         end, read = self.end[placed], self.read[placed]
-        for before, places, count in owed:
+        for before, places, count in obligations:
             now = count - (end < before)
             if now >= places:
                 return None
@@ -147,7 +154,7 @@ class Search:
         return tuple(left)
 
     def _count(self, before: int, at_most: int) -> int:
-        """How many of those unplaced end before this; at most one more than asked for."""
+        """Count the unplaced clusters that end before a time, up to `at_most + 1`."""
         count = 0
         for cluster in islice(self.by_end, at_most + 1):
             if self.end[cluster] >= before:
@@ -168,7 +175,7 @@ class Search:
 
 
 class _List:
-    """Numbers in an order, out of which any can be taken, and put back last out first in (Knuth, Dancing Links, 2000)."""
+    """A linked list with O(1) removal and last-out-first-in reinsertion (Knuth, "Dancing Links", 2000)."""
 
     def __init__(self, order: Sequence[int]) -> None:
         size = len(order)

@@ -1,8 +1,8 @@
-"""What checkers of staleness look at: registers, the clusters of operations on them, and when everything was open.
+"""Per-register clusters and operation intervals, the input of the staleness checkers.
 
-A *cluster* is a write and the reads that returned what it wrote (Gibbons and Korach, Testing Shared Memories, 1997). The
-initial value of a register heads a cluster, too, written before everything. All that real time says of a cluster is when its
-write began and ended, when the first of its operations ended, and when the last of its reads began.
+A *cluster* is a write together with the reads that returned its value (Gibbons and Korach, "Testing Shared Memories",
+1997). The initial value counts as a write that precedes everything. Real-time order constrains a cluster only through
+the interval of its write, its earliest completion, and the latest invocation of its reads.
 """
 
 from __future__ import annotations
@@ -20,27 +20,27 @@ from ...histories.history import History
 from ..reads_from.traced import INITIAL, NEVER, NO_CLOCK, NotApplicable, Numbers, ReadsFrom
 
 START: Final = -(2**61)
-"""Before everything; a number that arithmetic with times cannot overflow."""
+"""A time before all events, small enough in magnitude that arithmetic cannot overflow."""
 END: Final = 2**61
-"""After everything."""
+"""A time after all events."""
 AXIS: Final = 2**61
-"""How long the axis may be on which registers lie one after the other."""
+"""Maximum length of the time axis on which registers are laid end to end."""
 
 _Number = TypeVar("_Number", np.int64, np.bool_)
 
 
 @dataclass(frozen=True, eq=False)
 class Spans:
-    """When each transaction was open: places in real-time order, or times in ns. `ended` is END for what is not definite."""
+    """The interval of each transaction, as real-time positions or nanoseconds. `ended` is END if it is indeterminate."""
 
     began: Numbers
     ended: Numbers
 
     def on_axis(self, register: Numbers, moment: Numbers) -> Numbers:
-        """Moments of registers on one axis, on which each register lies behind those of lower numbers.
+        """Map (register, time) pairs to one axis, on which the registers are laid end to end in index order.
 
-        What comes before what in a register stays so, and nothing of one register overlaps anything of another, so that a
-        question about each register is one about all. A moment that was moved back stays behind the START of its register.
+        The mapping preserves order within a register and keeps registers disjoint, so one query covers all of them. A
+        time that was moved earlier stays after its register's START.
         """
         lowest, length = self._range
         inside = moment - (lowest - 2)
@@ -51,22 +51,22 @@ class Spans:
 
     @property
     def registers_max(self) -> int:
-        """How many registers fit on one axis."""
+        """The number of registers that fit on one axis."""
         return int(max(1, AXIS // self._range[1]))
 
     @cached_property
     def _range(self) -> tuple[int, int]:
-        """The first moment, and how much room a register takes."""
+        """The earliest time, and the length of one register on the axis."""
         lowest = int(self.began.min(initial=END, where=self.began > START + 1))
         highest = int(max(self.began.max(initial=lowest), self.ended.max(initial=lowest, where=self.ended < END)))
         return lowest, highest - lowest + 4
 
 
 def places(traced: ReadsFrom) -> Spans:
-    """When transactions were open, as places in real-time order.
+    """Return the intervals as positions in real-time order.
 
     Raises:
-        NotApplicable: the clocks do not tell real time.
+        NotApplicable: The clocks do not determine real-time order.
     """
     if not traced.history.header.tells_real_time:
         raise NotApplicable(NO_CLOCK)
@@ -76,10 +76,10 @@ def places(traced: ReadsFrom) -> Spans:
 
 
 def times(traced: ReadsFrom) -> Spans:
-    """When transactions were open, in ns, widened by the error of the clocks on both sides.
+    """Return the intervals in nanoseconds, widened on both sides by the clock error.
 
     Raises:
-        NotApplicable: an event has no time, the clocks do not tell real time, or times go back in the order of lines.
+        NotApplicable: An event has no timestamp, the clock error is unknown, or timestamps decrease in line order.
     """
     history = traced.history
     header, columns, pairing = history.header, history.columns, history.pairing
@@ -88,10 +88,10 @@ def times(traced: ReadsFrom) -> Spans:
     inside, definite = traced.numbers >= 0, traced.is_definite
     began, ended = (columns.time[rows][traced.numbers] for rows in (pairing.invocation, pairing.completion))
     if np.any(inside & (began == NO_TIME)) or np.any(definite & (ended == NO_TIME)):
-        raise NotApplicable("bounds are measured in ns, and there are events without a time")
+        raise NotApplicable("time bounds need a timestamp on every event")
     if header.order == "lines" and _go_back(history):
         raise NotApplicable(
-            'bounds are measured in ns, and times go back; say that times tell the order ("order":"time"), if they do'
+            'time bounds need nondecreasing timestamps; if timestamps define the order, set "order":"time" in the header'
         )
     error = header.clock_error_ns or 0
     return Spans(np.where(inside, began - error, START + 1), np.where(definite, ended + error, END))
@@ -99,18 +99,17 @@ def times(traced: ReadsFrom) -> Spans:
 
 def _go_back(history: History) -> bool:
     columns = history.columns
-    told = columns.time[columns.is_client() & (columns.time != NO_TIME)]
-    return bool(np.any(np.diff(told) < 0))
+    timestamps = columns.time[columns.is_client() & (columns.time != NO_TIME)]
+    return bool(np.any(np.diff(timestamps) < 0))
 
 
 def by_register(traced: ReadsFrom) -> ReadsFrom:
-    """The same with transactions, reads and writes numbered register by register, those of each in their order.
+    """Renumber transactions, reads and writes by register, preserving their order within each register.
 
-    What is asked for one after the other then lies close together; sessions are no longer in their order. O(n) for up to
-    65,536 registers.
+    This improves cache locality, but indices no longer follow session order. O(n) for up to 65,536 registers.
 
     Raises:
-        NotApplicable: naming an operation that is none on one register.
+        NotApplicable: An operation accesses several registers or reads several times.
     """
     register = np.zeros(len(traced), dtype=np.int64)
     for table in (traced.writes, traced.reads):
@@ -118,7 +117,7 @@ def by_register(traced: ReadsFrom) -> ReadsFrom:
     touches_others = [table[register[table[:, 0]] != table[:, 1], 0] for table in (traced.writes, traced.reads)]
     _refuse(traced, np.concatenate(touches_others), "a transaction touches several keys")
     _refuse(traced, np.flatnonzero(np.bincount(traced.reads[:, 0]) > 1), "a transaction reads several times")
-    place = np.full(len(traced) + 1, INITIAL)  # that of INITIAL stands at the end
+    place = np.full(len(traced) + 1, INITIAL)  # the last element maps INITIAL to itself
     place[sorted_by(register)] = np.arange(len(traced))
     (reader, key, source), (writer, written) = traced.reads.T, traced.writes.T
     reads = np.stack((place[reader], key, place[source]), axis=1)
@@ -132,22 +131,22 @@ def by_register(traced: ReadsFrom) -> ReadsFrom:
         ended=_moved(traced.ended, place),
         reads=reads.take(sorted_by(key), axis=0),
         writes=writes.take(sorted_by(written), axis=0),
-        oddities=tuple(oddity._replace(reader=int(place[oddity.reader])) for oddity in traced.oddities),
+        oddities=tuple(read._replace(reader=int(place[read.reader])) for read in traced.oddities),
     )
 
 
 def _moved(column: npt.NDArray[_Number], place: Numbers) -> npt.NDArray[_Number]:
-    """Each to its place: writing to a place for each register misses the caches less often than reading from there."""
+    """Permute a column by scattering, which causes fewer cache misses than gathering."""
     found = np.empty_like(column)
     found[place[: len(column)]] = column
     return found
 
 
 def must_be_plain(traced: ReadsFrom) -> None:
-    """Refuse what both reads and writes.
+    """Check that no operation both reads and writes.
 
     Raises:
-        NotApplicable: naming such an operation.
+        NotApplicable: An operation does both.
     """
     writes = np.zeros(len(traced), dtype=np.bool_)
     writes[traced.writes[:, 0]] = True
@@ -156,7 +155,7 @@ def must_be_plain(traced: ReadsFrom) -> None:
 
 
 def _refuse(traced: ReadsFrom, transactions: Numbers, reason: str) -> None:
-    """Name the first of these that is an operation, if one is."""
+    """Raise NotApplicable for the first of these transactions that is not an external write, if any."""
     inside = transactions[traced.numbers[transactions] >= 0]
     if len(inside):
         raise NotApplicable(reason, (traced.operation(int(inside[np.argmin(traced.numbers[inside])])),))
@@ -164,15 +163,16 @@ def _refuse(traced: ReadsFrom, transactions: Numbers, reason: str) -> None:
 
 @dataclass(frozen=True, eq=False)
 class Clusters:
-    """The clusters of one register, or of several one after the other; each member has a number for each cluster.
+    """The clusters of one or more registers, as arrays with one element per cluster.
 
     Attributes:
-        write: the transaction that wrote; INITIAL for what was there at first.
-        key: the number of the register.
-        began, ended: of the write.
-        first_end: when the first operation of the cluster ended.
-        last_read: when the last of its reads began; START where nobody read.
-        first_read_end: when the first of its reads ended; END where nobody read.
+        write: The writing transaction, or INITIAL.
+        key: The register index.
+        began: The invocation of the write.
+        ended: The completion of the write.
+        first_end: The earliest completion in the cluster.
+        last_read: The latest invocation of a read, or START if there is no read.
+        first_read_end: The earliest completion of a read, or END if there is no read.
     """
 
     write: Numbers
@@ -187,12 +187,11 @@ class Clusters:
         return len(self.write)
 
     def take(self, chosen: Numbers) -> Clusters:
-        """The chosen ones, in this order."""
         return replace(self, **{name: getattr(self, name)[chosen] for name in self.__dataclass_fields__})
 
 
 def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
-    """All clusters, of as many registers at a time as fit on one axis, by the end of their first operation. O(n log n)."""
+    """Yield the clusters in batches of registers that fit on one axis, sorted by earliest completion. O(n log n)."""
     writers, keys = traced.writes[:, 0], traced.writes[:, 1]
     size = len(traced) + len(traced.keys)
     first_read_end, last_read = np.full(size, END), np.full(size, START)
@@ -222,6 +221,6 @@ def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
 
 
 def heads(traced: ReadsFrom, key: Numbers, write: Numbers) -> Numbers:
-    """A number for the head of each cluster: the transaction that wrote, or one behind these for what a register held at first."""
+    """Return each cluster's ID: its writing transaction, or `len(traced) + key` for an initial value."""
     found: Numbers = np.where(write == INITIAL, len(traced) + key, write)
     return found

@@ -1,14 +1,17 @@
-"""Reads that no regular register gives, for any number of writers.
+"""Interval checks for multi-writer regular and safe registers.
 
-A read may return w unless another write stands completely between them (w returned before it began, and it returned before
-the read began), or the read had returned before w began. That is the condition MWR-weak of Shao, Pierce and Welch (Multi-writer
-Consistency Conditions for Shared Memory Objects, 2003): for each read by itself there is one order of the writes and it, in
-real time, in which it returns the last write. In axioms: return-value, rb|w->r in vis, rb|w->w in ar, with an ar of its own
-for each read. With one writer it is Lamport's regular register (On Interprocess Communication, 1986).
+A read may return write w unless it completed before w was invoked, or another write lies entirely between w and the
+read. Equivalently, each read has its own order of itself and the writes that respects real time and in which it returns
+the last write. In axioms: return-value, rb|w->r in vis and rb|w->w in ar, with a separate ar for each read.
 
-A safe register promises the same for reads that overlap no write, and nothing for others. A write that nobody saw, and of
-which nobody knows the outcome, may be going on for ever, so it excuses the reads that end after it began. A cas of unknown outcome
-excuses none: it may not have written at all.
+Source: condition MWR-weak of Shao, Pierce and Welch, "Multi-writer Consistency Conditions for Shared Memory Objects"
+(2003). With one writer it is Lamport's regular register ("On Interprocess Communication", 1986).
+
+A safe register guarantees the same only for reads that overlap no write. An indeterminate write that was never read may
+stay pending forever, so it exempts all reads that complete after its invocation. An indeterminate cas exempts none,
+because it may not have written at all.
+
+Precondition: the reads-from relation is known. Cost: O(n log n).
 """
 
 from __future__ import annotations
@@ -32,12 +35,11 @@ NOBODY: Final = -1
 
 @dataclass(frozen=True, eq=False)
 class Reads:
-    """What real time says of each read, in the order of `ReadsFrom.reads`.
+    """The real-time classification of each read, in the order of `ReadsFrom.reads`.
 
     Attributes:
-        is_future: whether it had ended before its write began.
-        overwriter: of the writes that began when its write had ended, the one that ended first, where that was before the
-            read began; else NOBODY.
+        is_future: Whether the read completed before its write was invoked.
+        overwriter: The earliest-completing write that lies entirely between the read's write and the read, or NO_WRITE.
     """
 
     is_future: npt.NDArray[np.bool_]
@@ -45,7 +47,7 @@ class Reads:
 
 
 def judged_reads(traced: ReadsFrom, spans: Spans) -> Reads:
-    """What real time says of each read. O(n log n)."""
+    """Find the future reads and the stale reads. O(n log n)."""
     reader, key, source = traced.reads.T
     is_initial = source == INITIAL
     writers, keys = traced.writes.T
@@ -66,18 +68,18 @@ def judged_reads(traced: ReadsFrom, spans: Spans) -> Reads:
 def overlaps_a_write(
     traced: ReadsFrom, spans: Spans, names: Sequence[Value], keys: Numbers, readers: Numbers
 ) -> npt.NDArray[np.bool_]:
-    """Whether each of these reads overlaps a write of another operation. O(n log n).
+    """Return whether each read overlaps a write of another operation. O(n log n).
 
-    A read overlaps the writes that have begun when it ends, but for those that had ended when it began.
+    The overlapping writes are those invoked before the read completes, minus those completed before it is invoked.
 
     Args:
-        traced: the history.
-        spans: when transactions were open.
-        names: the registers: those of `traced`, and perhaps more.
-        keys: the number of the register of each read.
-        readers: whose reads they are.
+        traced: The history.
+        spans: The transactions' intervals.
+        names: The registers of `traced`, optionally followed by others.
+        keys: The register index of each read.
+        readers: The transaction of each read.
     """
-    reads_too = np.append(traced.reads[:, 0], np.array([oddity.reader for oddity in traced.oddities], dtype=np.int64))
+    reads_too = np.append(traced.reads[:, 0], np.array([read.reader for read in traced.oddities], dtype=np.int64))
     certain = traced.is_definite[traced.writes[:, 0]] | ~np.isin(traced.writes[:, 0], reads_too)
     writers, written = traced.writes[certain].T
     begun = np.sort(spans.on_axis(written, spans.began[writers]))
@@ -91,7 +93,7 @@ def overlaps_a_write(
 
 
 def _open_since(traced: ReadsFrom, names: Sequence[Value]) -> Numbers:
-    """When the first of the writes of each register that nobody saw, and that may go on for ever, began; or END."""
+    """Return, for each register, the invocation of its first indeterminate write that was never read, or END."""
     pairing, columns = traced.history.pairing, traced.history.columns
     ends = pairing.completion
     unknown = (ends == ABSENT) | (columns.kind[ends] == CODES[Kind.INFO])
@@ -107,7 +109,7 @@ def _open_since(traced: ReadsFrom, names: Sequence[Value]) -> Numbers:
 
 
 def _written(action: str, key: Value, argument: Any) -> list[Value]:
-    """The keys that an operation writes, whatever it finds there."""
+    """Return the keys that an operation writes unconditionally."""
     if action != "txn":
         return [] if action in READS or action == "cas" else [key]
     return [step[1] for step in argument if step[0] in {"w", ":w"}] if isinstance(argument, tuple) else []

@@ -1,6 +1,6 @@
-"""What shows that reads are no staler than said, and the checks of it. They share nothing with the checkers.
+"""Witnesses of the staleness models, and validators that share no logic with the checkers.
 
-All of them re-read the operations of the history; none trusts who read from whom.
+The validators work from the history's operations and do not trust the inferred reads-from relation.
 """
 
 from __future__ import annotations
@@ -20,15 +20,14 @@ from ..reads_from.traced import READS, WRITES
 from .registers import END, START
 
 Entries: TypeAlias = npt.NDArray[np.int64]
-"""Indices of invocations. A number below 0 stands for a write outside of the history, which may have been at any time: -1 for
-the last of those that the witness names."""
+"""Invocation indices. A negative entry is an external write at an unknown time, and indexes the witness's `outside`."""
 
 
 _IS_WRITE: Final = frozenset({"w", ":w"})
 
 
 class Access(NamedTuple):
-    """What an operation says of its one register: what it saw there of others, and what it left there (in a tuple)."""
+    """An operation's access to its register: the values it read from others, and the value it wrote (if any)."""
 
     key: Value
     seen: tuple[Value, ...]
@@ -36,19 +35,19 @@ class Access(NamedTuple):
 
 
 class Faulty(Exception):
-    """A witness does not show what it should."""
+    """A staleness witness is invalid; the message says why."""
 
 
 @dataclass(frozen=True, eq=False)
 class Orders:
-    """An order of the operations on each register in which every read finds its value among the last `k` ones.
+    """An order of each register's operations in which every read returns one of the last `k` values.
 
     Attributes:
-        orders: of each register.
-        k: 1 in a linearization.
-        delta_ns: how far reads may be moved back, by the times of events; None where places tell the order.
-        started: what registers held at first, where the history does not say it.
-        outside: what was written outside of the history.
+        orders: The order for each register.
+        k: The version bound; 1 for a linearization.
+        delta_ns: How much earlier reads may start, or None to use real-time positions instead of timestamps.
+        started: The assumed initial values, if the history does not state them.
+        outside: The externally written values.
     """
 
     orders: tuple[tuple[Value, Entries], ...]
@@ -58,10 +57,10 @@ class Orders:
     outside: tuple[Value, ...] = ()
 
     def recheck(self, history: History) -> None:
-        """O(n k).
+        """Validate the orders in O(n k).
 
         Raises:
-            Faulty: an operation is missing, or stands after one that began when it had ended, or reads what is too old.
+            InvalidStalenessWitness: An order is incomplete or violates real time, or a read is too stale.
         """
         found = _by_register(history)
         for key, order in self.orders:
@@ -78,28 +77,29 @@ class Orders:
                 values.append(identity(self.outside[entry]))
                 continue
             operation = mine[entry]
-            told = tell(operation)
+            access = tell(operation)
             began, ended = span(operation, history, self.delta_ns)
             if ended < latest:
-                raise Faulty(f"{operation} had ended before another began that stands in front of it")
+                raise Faulty(f"{operation} is ordered after an operation that it precedes in real time")
             latest = max(latest, began)
-            for value in told.seen:
+            for value in access.seen:
                 if identity(value) not in values[-self.k :]:
-                    raise Faulty(f"{operation} finds no such value among the last {self.k}")
-            values += map(identity, told.left)
+                    raise Faulty(f"{operation} returned none of the last {self.k} values")
+            values += map(identity, access.left)
 
 
 @dataclass(frozen=True, eq=False)
 class Arbitration:
-    """An order of the writes of each register, in real time, that suits all reads.
+    """An arbitration order of each register's writes that respects real time and explains all reads.
 
-    A read sees every write that returned more than `bound_ns` before it began, and returns the last that it sees.
+    A read sees every write that completed more than `bound_ns` before its invocation, and returns the last write it
+    sees.
 
     Attributes:
-        orders: of each register, writes alone.
-        bound_ns: how long a write may go unseen.
-        started: what registers held at first, where the history does not say it.
-        outside: what was written outside of the history.
+        orders: The order of writes for each register.
+        bound_ns: How long a write may stay invisible.
+        started: The assumed initial values, if the history does not state them.
+        outside: The externally written values.
     """
 
     orders: tuple[tuple[Value, Entries], ...]
@@ -108,11 +108,11 @@ class Arbitration:
     outside: tuple[Value, ...] = ()
 
     def recheck(self, history: History) -> None:
-        """O(n).
+        """Validate the orders in O(n).
 
         Raises:
-            Faulty: a write is missing, or out of order; a read returns what is arbitrated before a write that it must see, or what was
-                written more than the bound after it.
+            InvalidStalenessWitness: A write is missing or out of order, or a read returns a write that is arbitrated
+                before one it must see or was invoked more than the bound after it.
         """
         found = _by_register(history)
         for key, order in self.orders:
@@ -128,7 +128,7 @@ class Arbitration:
         for entry in order[::-1].tolist():
             value, began, ended = self._write(entry, mine, history)
             if earliest < began:
-                raise Faulty("a write stands after one that began when it had ended")
+                raise Faulty("a write is ordered after a write that it precedes in real time")
             written[identity(value)] = began, earliest
             earliest = min(earliest, ended)
         written.setdefault(identity(held), (START, earliest))
@@ -139,7 +139,7 @@ class Arbitration:
                 if later_ended + self.bound_ns < began:
                     raise Faulty(f"{operation} does not see a write that is arbitrated after what it returned")
                 if ended + self.bound_ns < write_began:
-                    raise Faulty(f"{operation} returned what was written later, and that write must see it")
+                    raise Faulty(f"{operation} returned a later write that must see it")
 
     def _write(self, entry: int, mine: Mapping[int, Operation], history: History) -> tuple[Value, int, int]:
         if entry < 0:
@@ -149,10 +149,7 @@ class Arbitration:
 
 @dataclass(frozen=True, eq=False)
 class ReadSources:
-    """Which write every read returned: reads, and the source of each, START for what was there at first.
-
-    Reads that nothing is demanded of are not in it.
-    """
+    """The source of each read, with START for the initial value. Unconstrained reads are omitted."""
 
     reads: Entries
     sources: Entries
@@ -160,48 +157,48 @@ class ReadSources:
     outside: tuple[Value, ...] = ()
 
     def recheck(self, history: History) -> None:
-        """O(n log n): along real time, with the latest beginning of a write that has ended.
+        """Validate the sources with one pass in real-time order. O(n log n).
 
         Raises:
-            Faulty: a read does not return what its write wrote, or had ended before, or something came in between.
+            InvalidStalenessWitness: A read differs from its source, precedes it, or returns an overwritten value.
         """
         begun_at = {operation.invocation: operation for operation in _operations(history)}
         latest = _latest_before(history, self.reads.tolist())
         for reader, source in zip(self.reads.tolist(), self.sources.tolist(), strict=True):
             read = begun_at[reader]
-            told = tell(read)
-            seen = {identity(value) for value in told.seen}
+            access = tell(read)
+            seen = {identity(value) for value in access.seen}
             if source == START:
-                value, ended = _held_at_first(history, told.key, self.started), START
+                value, ended = _held_at_first(history, access.key, self.started), START
             elif source < 0:
                 value, ended = self.outside[source], END
             else:
                 value, ended = tell(begun_at[source]).left[0], _or_end(begun_at[source].ended)
                 if read.precedes(begun_at[source]):
-                    raise Faulty(f"{read} had ended before {begun_at[source]} began")
+                    raise Faulty(f"{read} completed before {begun_at[source]} was invoked")
             if seen != {identity(value)}:
                 raise Faulty(f"{read} does not return what its source wrote")
             if ended < latest[reader]:
-                raise Faulty(f"{read} returned what had been overwritten before it began")
+                raise Faulty(f"{read} returned a value that was overwritten before its invocation")
 
 
 def _latest_before(history: History, readers: Iterable[int]) -> dict[int, int]:
-    """For each of these reads, the latest beginning of a write of its register that had ended when it began."""
+    """Return, for each read, the latest invocation among its register's writes that completed before the read."""
     wanted, latest, found = set(readers), dict[Any, int](), dict[int, int]()
     operations = tuple(_operations(history))
     moments = [(each.began, each) for each in operations if each.invocation in wanted]
     moments += [(each.ended, each) for each in operations if each.ended is not None and _counts(each)]
     for place, operation in sorted(moments, key=lambda moment: moment[0]):
-        told = tell(operation)
+        access = tell(operation)
         if place == operation.began:
-            found[operation.invocation] = latest.get(identity(told.key), START)
-        elif told.left:
-            latest[identity(told.key)] = max(latest.get(identity(told.key), START), operation.began)
+            found[operation.invocation] = latest.get(identity(access.key), START)
+        elif access.left:
+            latest[identity(access.key)] = max(latest.get(identity(access.key), START), operation.began)
     return found
 
 
 def observed(operation: Operation, history: History) -> Operation:
-    """The operation without the reads of null in a transaction, where these observe nothing."""
+    """Remove a transaction's null reads if the header says that they carry no information."""
     if operation.action != "txn" or operation.outcome is not Kind.OK or history.header.nil_read != "unknown":
         return operation
     steps: Any = operation.argument if isinstance(operation.result, Missing) else operation.result
@@ -209,7 +206,7 @@ def observed(operation: Operation, history: History) -> Operation:
 
 
 def tell(operation: Operation) -> Access:
-    """What an operation says of its register; a pending read says nothing of what it saw."""
+    """Return an operation's access to its register. A pending read has read nothing."""
     is_ok = operation.outcome is Kind.OK and not isinstance(operation.result, Missing)
     if operation.action in READS:
         return Access(operation.key, (operation.result,) if is_ok else (), ())  # type: ignore[arg-type]
@@ -224,7 +221,7 @@ def tell(operation: Operation) -> Access:
 
 
 def _tell_steps(steps: Any, *, is_ok: bool) -> Access:
-    """All steps that say something have one key; what it read after it had written was its own."""
+    """Return the access of a single-key transaction, ignoring reads of its own writes."""
     register, seen, left = None, list[Value](), tuple[Value, ...]()
     for kind, key, value in steps:
         if kind in _IS_WRITE:
@@ -236,10 +233,10 @@ def _tell_steps(steps: Any, *, is_ok: bool) -> Access:
 
 
 def span(operation: Operation, history: History, delta_ns: int | None) -> tuple[int, int]:
-    """When it was open: places, or with a bound times in ns, with its reads moved back by the bound."""
+    """Return an operation's interval: real-time positions, or nanoseconds with reads starting `delta_ns` earlier."""
     if delta_ns is None:
         return operation.began, _or_end(operation.ended)
-    assert operation.invoked_ns is not None, "bounds are measured where events have times"
+    assert operation.invoked_ns is not None, "time bounds require timestamps"
     error = history.header.clock_error_ns or 0
     began = operation.invoked_ns - error - (delta_ns if tell(operation).seen else 0)
     if operation.is_pending or operation.completed_ns is None:
@@ -256,19 +253,18 @@ def _or_end(place: int | None) -> int:
 
 
 def _counts(operation: Operation) -> bool:
-    """Whether it took effect for certain."""
     return operation.outcome is Kind.OK
 
 
 def _by_register(history: History) -> dict[Any, dict[int, Operation]]:
-    """The operations that may have taken effect, by register; not those that say nothing."""
+    """Group the operations that may have taken effect by register, omitting uninformative ones."""
     found: dict[Any, dict[int, Operation]] = {}
-    tells_null = history.header.nil_read != "unknown"
+    null_is_absent = history.header.nil_read != "unknown"
     for operation in _operations(history):
-        told = tell(operation)
-        says_something = told.left or any(value is not None or tells_null for value in told.seen)
-        if operation.outcome is not Kind.FAIL and says_something:
-            found.setdefault(identity(told.key), {})[operation.invocation] = operation
+        access = tell(operation)
+        is_informative = access.left or any(value is not None or null_is_absent for value in access.seen)
+        if operation.outcome is not Kind.FAIL and is_informative:
+            found.setdefault(identity(access.key), {})[operation.invocation] = operation
     return found
 
 
@@ -282,18 +278,18 @@ def _held_at_first(history: History, key: Value, started: Iterable[tuple[Value, 
 def _check_complete(order: Entries, operations: Mapping[int, Operation]) -> None:
     placed = order[order >= 0].tolist()
     if len(set(placed)) < len(placed):
-        raise Faulty("an operation is in it twice")
+        raise Faulty("the order repeats an operation")
     for index in placed:
         if index not in operations:
-            raise Faulty(f"event {index} begins no operation of this register")
+            raise Faulty(f"event {index} invokes no operation on this register")
     known = set(placed)
     for index, operation in operations.items():
         if _counts(operation) and index not in known:
-            raise Faulty(f"it leaves out {operation}")
+            raise Faulty(f"the order omits {operation}")
 
 
 def _nothing_left(operations: Mapping[Any, Mapping[int, Operation]]) -> None:
     for mine in operations.values():
         for operation in mine.values():
             if _counts(operation):
-                raise Faulty(f"it leaves out {operation}")
+                raise Faulty(f"the order omits {operation}")

@@ -1,13 +1,16 @@
-"""Whether clusters fit into one order of values, and how far reads must be moved for that: a test on pairs.
+"""The zone test for the atomicity of a register, extended to find the least staleness bound.
 
-A cluster comes before another where one of its operations had ended when one of the other began. With `end` the first end
-in a cluster and `start` the last beginning, that is `end_a < start_b`, and relations of this form have a cycle only where
-two have one: from a before b and c before d follows a before d or c before b. So clusters fit into one order exactly
-where no two come before each other: two forward zones (end before start) that overlap, or a backward zone (all its
-operations at once) inside a forward one (Gibbons and Korach, Testing Shared Memories, 1997; Golab, Li and Shah, Analyzing
-Consistency Properties for Fun and Profit, 2011).
+Source: Gibbons and Korach, "Testing Shared Memories" (1997); Golab, Li and Shah, "Analyzing Consistency Properties for
+Fun and Profit" (2011).
 
-Moving reads back by a bound only lowers `start`, and never below the beginning of the write.
+Let `end` be the earliest completion in a cluster and `start` its latest invocation. Cluster a must precede b if `end_a
+< start_b`. Such a relation has a cycle only if it has one of length two, because a < b and c < d imply a < d or c < b.
+The clusters therefore have an order if and only if no two forward zones (end before start) overlap and no forward zone
+contains a backward zone (all operations concurrent).
+
+Letting reads start earlier by a bound only lowers `start`, and never below the invocation of the write.
+
+Precondition: each read is matched to exactly one write. Cost: O(n log n) for each bound tried.
 """
 
 from __future__ import annotations
@@ -21,7 +24,7 @@ from .registers import END
 
 
 class Conflict(NamedTuple):
-    """Two clusters that come before each other, and the least bound at which one of the two no longer does."""
+    """Two clusters that must each precede the other, and the least bound that resolves the conflict."""
 
     one: int
     other: int
@@ -29,12 +32,12 @@ class Conflict(NamedTuple):
 
 
 class Zones:
-    """The clusters of one register, or of several on one axis (see `Spans.on_axis`), for questions about bounds.
+    """The zones of one register, or of several on one axis (see `Spans.on_axis`).
 
     Args:
-        end: of each cluster, when what others must not have missed had ended.
-        floor: below which its start cannot be moved.
-        start: when the last of its reads began.
+        end: For each cluster, the completion that later operations must observe.
+        floor: The earliest time to which its start can move.
+        start: The latest invocation of its reads.
     """
 
     def __init__(self, end: Numbers, floor: Numbers, start: Numbers) -> None:
@@ -42,7 +45,7 @@ class Zones:
         self.end, self.floor, self.start = end[self.by_end], floor[self.by_end], start[self.by_end]
 
     def conflict(self, bound: int) -> Conflict | None:
-        """Two that come before each other although reads are moved back by the bound; the worst of those that it sees."""
+        """Return the worst conflict found when reads start `bound` earlier, or None if there is none."""
         bad, partner = self._conflicts(bound)
         if not len(bad):
             return None
@@ -51,14 +54,14 @@ class Zones:
         return Conflict(int(self.by_end[bad[worst]]), int(self.by_end[partner[worst]]), int(least[worst]))
 
     def conflicting(self, bound: int) -> Numbers:
-        """Clusters that are in a conflict, some of each register that has one."""
+        """Return conflicting clusters, at least one for each register that has a conflict."""
         return self.by_end[self._conflicts(bound)[0]]
 
     def _conflicts(self, bound: int) -> tuple[Numbers, Numbers]:
-        """Pairs that come before each other, as places by end. O(n log n).
+        """Return conflicting pairs as indices in the order by `end`. O(n log n).
 
-        Of two forward zones that overlap it sees the latest start in front of the later end, and of a backward one the
-        latest start of all that come before it.
+        A forward zone is compared with the latest start among the zones that end before it, and a backward zone with
+        the latest start among all zones that must precede it.
         """
         start = np.maximum(self.floor, self.start - bound)
         place = np.arange(len(start))
@@ -70,14 +73,14 @@ class Zones:
         return bad, of[seen[bad] - 1]
 
     def _parts(self, before: Numbers, after: Numbers) -> Numbers:
-        """The least bounds at which these no longer come before those; END where none does."""
+        """Return the least bounds at which `before` need not precede `after`, or END if no bound suffices."""
         return np.where(self.end[before] < self.floor[after], END, self.start[after] - self.end[before])
 
     def least_bound(self, at_least: int = 0) -> tuple[int, Conflict | None]:
-        """The least bound, and no less than the one given, without a conflict, and the conflict just below it.
+        """Return the least conflict-free bound of at least `at_least`, and the conflict that rules out smaller ones.
 
-        Every conflict rules out all bounds below its own, and half of what is left between there and a bound that
-        suffices is ruled out each time: at most 62 times O(n log n), and mostly a few.
+        This is a binary search in which each conflict also rules out all bounds below its own. It takes at most 62
+        rounds of O(n log n), and usually only a few.
         """
         low, worst, high = at_least, None, self._suffices()
         while (conflict := self.conflict(low)) is not None:
@@ -91,13 +94,13 @@ class Zones:
         return low, worst
 
     def _suffices(self) -> int:
-        """A bound that moves every read as far as it can be moved."""
+        """Return a bound that moves every read as far as possible."""
         return int((self.start - self.floor).max(initial=0))
 
     def order(self, bound: int) -> Numbers:
-        """An order of clusters that suits them all at this bound, at which there is no conflict.
+        """Return a valid order of the clusters for a conflict-free bound.
 
-        A forward zone stands at its end, a backward one at its start, before a forward one at the same place.
+        Forward zones sort by their end and backward zones by their start. Backward zones win ties.
         """
         start = np.maximum(self.floor, self.start - bound)
         return self.by_end[np.argsort(2 * np.minimum(self.end, start) + (self.end < start), kind="stable")]
