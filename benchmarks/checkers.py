@@ -187,7 +187,7 @@ SINGLE, SETS, TRANSACTIONS = "reads and writes", "sets", "transactions of 8"
 HISTORIES = {SINGLE: rounds_of_sessions, SETS: collections_of_sessions, TRANSACTIONS: transactions_of_sessions}
 
 
-def given(checker: str) -> tuple[str, ...]:
+def history_kinds(checker: str) -> tuple[str, ...]:
     """Return the kinds of history to run a checker on."""
     return {"convergence.decision": (SETS,), "causality.decision": (SINGLE, TRANSACTIONS)}.get(checker, (SINGLE,))
 
@@ -204,7 +204,7 @@ def table(chosen: Sequence[str], sizes: Sequence[int], folder: Path) -> Table:
     for heading in ("checker", "history", "operations", *timed, "x", "MB", "verdicts"):
         shown.add_column(heading, justify="right")
     with ProcessPoolExecutor(max_workers=1, max_tasks_per_child=1, mp_context=get_context("spawn")) as alone:
-        for checker, kind in [(name, kind) for name in (NOTHING, *chosen) for kind in given(name)]:
+        for checker, kind in [(name, kind) for name in (NOTHING, *chosen) for kind in history_kinds(name)]:
             paths = {operations: folder / f"{kind} {operations}.jsonl" for operations in sizes}
             for operations, path in paths.items():
                 if not path.exists():
@@ -217,7 +217,7 @@ def table(chosen: Sequence[str], sizes: Sequence[int], folder: Path) -> Table:
             for operations, found in figures.items():
                 assert len({each.verdicts for each in found}) == 1, "the same history has the same verdicts"
                 figure = Figure(*(min(column) for column in zip(*map(msgspec.structs.astuple, found), strict=True)))
-                shown.add_row(checker, kind, f"{operations:,}", *told(figure, before))
+                shown.add_row(checker, kind, f"{operations:,}", *format_cells(figure, before))
                 before = figure
     return shown
 
@@ -227,7 +227,7 @@ def write(kind: str, operations: int, path: Path) -> None:
     write_history(HISTORIES[kind](operations, seed=operations), path)
 
 
-def told(figure: Figure, before: Figure | None) -> Iterator[str]:
+def format_cells(figure: Figure, before: Figure | None) -> Iterator[str]:
     """Yield the cells of a table row."""
     for name in ("read", "first", "again") if figure.verdicts else ("read",):
         yield f"{getattr(figure, name):.2f}"

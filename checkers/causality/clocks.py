@@ -13,7 +13,7 @@ from ...histories.trace import Trace
 from ...histories.values import to_json
 from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .tell import at, graph_of, tell, tell_path
+from .explain_messages import explain_path, format_note, format_time, graph_of
 
 COUNTING = "message-counting vector clocks, O(n k)"
 PAIRWISE = "all pairs, O(n² k)"
@@ -40,9 +40,11 @@ class ClockCondition:
         counts = all(_counts_messages(*each, order.nodes) for each in zip(order.posts, clocks, strict=True))
         count, method = len(order.posts), COUNTING if counts else PAIRWISE
         about: dict[str, Any] = {"checker": "clock-condition", "method": method, "operations": count}
-        if not counts and (wrong := _first_wrong(order, clocks)):
+        if not counts and (wrong := _find_contradiction(order, clocks)):
             first, last = wrong
-            return Refuted(_lost(order, *wrong) if first.precedes(last) else _invented(order, *wrong), **about)
+            return Refuted(
+                _explain_lost(order, *wrong) if first.precedes(last) else _explain_invented(order, *wrong), **about
+            )
         evidence = {
             "messages": count,
             "deliveries": order.deliveries,
@@ -79,7 +81,7 @@ def _counts_messages(post: Posted, clock: Mapping[str, int], nodes: Sequence[str
     return {node: count for node, count in clock.items() if count} == counted
 
 
-def _first_wrong(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> tuple[Posted, Posted] | None:
+def _find_contradiction(order: HappensBefore, clocks: Sequence[Mapping[str, int]]) -> tuple[Posted, Posted] | None:
     """Return two messages whose clocks contradict happens-before, in clock order or in happens-before order."""
     claimed = _ranks(clocks)
     node = np.array([post.node for post in order.posts])
@@ -109,23 +111,23 @@ def _ranks(clocks: Sequence[Mapping[str, int]]) -> npt.NDArray[np.int64]:
     return np.array(columns, dtype=np.int64).reshape(len(columns), len(clocks)).T
 
 
-def _told(post: Posted) -> str:
+def _format_clock(post: Posted) -> str:
     return "{" + ", ".join(f"{node}: {count}" for node, count in sorted(clock_of(post).items())) + "}"
 
 
-def _lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
+def _explain_lost(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     """Explain that `first` happens before `last` although its clock is not less."""
     path = order.path(first, last)
-    wrong = f"the clock {_told(first)} is not less than {_told(last)}"
+    wrong = f"the clock {_format_clock(first)} is not less than {_format_clock(last)}"
     return Anomaly(
         kind="causality-lost",
-        story=(*tell_path(path), f"But {wrong}"),
+        story=(*explain_path(path), f"But {wrong}"),
         facts=(first.note, last.note),
         graph=graph_of(path, (last.note, first.note, wrong)),
     )
 
 
-def _invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
+def _explain_invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     """Explain that the clocks order `first` before `last` although happens-before does not."""
     of, known = order.nodes[first.node], last.past[first.node]
     extent = f"no message of {of} after {order.of_node(first.node)[known - 1]}" if known else f"no message of {of}"
@@ -133,8 +135,8 @@ def _invented(order: HappensBefore, first: Posted, last: Posted) -> Anomaly:
     return Anomaly(
         kind="causality-invented",
         story=(
-            *(f"{tell(post.note)} {at(post.note)}" for post in in_time),
-            f"The clock {_told(first)} is less than {_told(last)}, which implies that {first} happened before {last}",
+            *(f"{format_note(post.note)} {format_time(post.note)}" for post in in_time),
+            f"The clock {_format_clock(first)} is less than {_format_clock(last)}, which implies that {first} happened before {last}",
             f"But {extent} had reached {last.note.node} by then",
         ),
         facts=tuple(post.note for post in in_time),

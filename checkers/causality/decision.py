@@ -14,18 +14,18 @@ import numpy as np
 
 from ...histories.history import History
 from ...histories.values import identity
-from ..reads_from.excuses import excuse
-from ..reads_from.reading import findings, minimal_anomaly, not_applicable, proven
-from ..reads_from.traced import NO_CLOCK, NotApplicable, Numbers, OddKind, Outside, ReadsFrom
-from ..reads_from.tracing import reads_from
+from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.inference import reads_from
+from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.traced import NO_CLOCK, NotApplicable, Numbers, Outside, ReadAnomalyKind, ReadsFrom
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .oddities import odd
-from .order import too_large
-from .patterns import Pattern, Patterns
-from .telling import involved, tell
-from .witness import CausalWitness, Demand
+from .explain import explain_pattern, involved_rows
+from .order import check_clock_size
+from .patterns import BadPattern, BadPatterns
+from .read_anomalies import find_read_anomaly
+from .witness import CausalWitness, Condition
 
-DEMANDS: Final[dict[str, Demand]] = {
+CONDITIONS: Final[dict[str, Condition]] = {
     "causal.no-circularity": "causes",
     "causal.weak": "past",
     "causal.convergence": "arbitration",
@@ -34,7 +34,7 @@ DEMANDS: Final[dict[str, Demand]] = {
 }
 """The condition that a total order of the operations must meet for each model."""
 
-_METHODS: Final[dict[Demand, str]] = {
+_METHODS: Final[dict[Condition, str]] = {
     "causes": "cycle detection in session order and reads-from",
     "past": "vector clocks of the causal past of each read",
     "arbitration": "vector clocks and an arbitration order of the writes",
@@ -51,66 +51,66 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
         MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
     try:
-        checker = _Decision(reads_from(history, outside=outside), outside)
+        checker = _Checker(reads_from(history, outside=outside), outside)
     except NotApplicable as problem:
-        return {name: not_applicable(problem, history, **_about(name)) for name in ids}
+        return {name: not_applicable(problem, history, **_metadata(name)) for name in ids}
     return {name: checker.verdict(name) for name in ids}
 
 
-def _about(name: str) -> dict[str, str]:
-    return {"checker": "causality", "consistency": name, "method": _METHODS[DEMANDS[name]]}
+def _metadata(name: str) -> dict[str, str]:
+    return {"checker": "causality", "consistency": name, "method": _METHODS[CONDITIONS[name]]}
 
 
-class _Decision:
+class _Checker:
     """Checks one history against several causal models, sharing the analysis."""
 
     def __init__(self, traced: ReadsFrom, outside: Outside) -> None:
         self.traced, self.outside = traced, outside
-        self.patterns = Patterns(traced)
-        self.minimal: dict[Pattern, Anomaly] = {}
-        self.findings = findings(traced, checker="", consistency="", method="")
+        self.patterns = BadPatterns(traced)
+        self.minimal: dict[BadPattern, Anomaly] = {}
+        self.findings = verdict_metadata(traced, checker="", consistency="", method="")
 
     def verdict(self, name: str) -> Verdict:
-        condition = DEMANDS[name]
-        metadata: dict[str, Any] = {**self.findings, **_about(name)}
-        if (unexplained := _unexplained(self.traced, condition)) is not None:
+        condition = CONDITIONS[name]
+        metadata: dict[str, Any] = {**self.findings, **_metadata(name)}
+        if (unexplained := _find_read_anomaly(self.traced, condition)) is not None:
             return self._refuted(unexplained, condition, metadata)
         if (size := self._too_large(condition)) is not None:
             return Undecided(size, **metadata)
-        if (found := _pattern(self.patterns, condition)) is not None:
+        if (found := _find_pattern(self.patterns, condition)) is not None:
             return self._refuted(self._anomaly(*found), condition, metadata)
-        if self.traced.oddities:
+        if self.traced.read_anomalies:
             return Undecided("a read matches no committed write, so the causal order is incomplete", **metadata)
         if condition == "real-time" and not self.traced.history.header.tells_real_time:
             return Undecided(f"not applicable: {NO_CLOCK}", **metadata)
         metadata["evidence"] = {**metadata["evidence"], **self._counts(condition)}
         upheld = Upheld(**metadata, witness=CausalWitness(self._order(condition), condition, self.outside))
-        return proven(self.traced, upheld)
+        return unless_vacuous(self.traced, upheld)
 
-    def _refuted(self, anomaly: Anomaly, condition: Demand, metadata: dict[str, Any]) -> Verdict:
+    def _refuted(self, anomaly: Anomaly, condition: Condition, metadata: dict[str, Any]) -> Verdict:
         """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""
-        reason = excuse(
+        reason = explaining_assumption(
             self.traced,
             anomaly.history,
             self.outside,
-            lambda other: _shown(condition, other) is None,
-            but=_ignored(condition),
+            lambda other: _find_anomaly(condition, other) is None,
+            ignore=_ignored_kinds(condition),
         )
         return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
-    def _too_large(self, condition: Demand) -> str | None:
+    def _too_large(self, condition: Condition) -> str | None:
         """Return the reason why the vector clocks would be too large, or None."""
         if condition == "causes" or self.patterns.past.causes.is_cyclic:
             return None
-        return too_large(len(self.traced), self.patterns.past.chains)
+        return check_clock_size(len(self.traced), self.patterns.past.chains)
 
-    def _anomaly(self, condition: Demand, pattern: Pattern) -> Anomaly:
+    def _anomaly(self, condition: Condition, pattern: BadPattern) -> Anomaly:
         if pattern not in self.minimal:
-            rows = involved(self.traced, pattern)
-            self.minimal[pattern] = minimal_anomaly(self.traced, rows, partial(_shown, condition))
+            rows = involved_rows(self.traced, pattern)
+            self.minimal[pattern] = minimal_anomaly(self.traced, rows, partial(_find_anomaly, condition))
         return self.minimal[pattern]
 
-    def _order(self, condition: Demand) -> Numbers:
+    def _order(self, condition: Condition) -> Numbers:
         """Return a total order of the transactions that meets the condition."""
         match condition:
             case "causes" | "past":
@@ -121,7 +121,7 @@ class _Decision:
                 order = self.patterns.in_real_time.order
                 return order[order < len(self.traced)]
 
-    def _counts(self, condition: Demand) -> dict[str, int]:
+    def _counts(self, condition: Condition) -> dict[str, int]:
         past = self.patterns.past
         if condition == "causes":
             return {}
@@ -131,45 +131,45 @@ class _Decision:
         )
 
 
-def _shown(condition: Demand, traced: ReadsFrom) -> Anomaly | None:
+def _find_anomaly(condition: Condition, traced: ReadsFrom) -> Anomaly | None:
     """Return an anomaly that violates the condition, or None."""
-    if (unexplained := _unexplained(traced, condition)) is not None:
+    if (unexplained := _find_read_anomaly(traced, condition)) is not None:
         return unexplained
-    patterns = Patterns(traced)
-    found = _pattern(patterns, condition)
-    return None if found is None else tell(traced, found[1])
+    patterns = BadPatterns(traced)
+    found = _find_pattern(patterns, condition)
+    return None if found is None else explain_pattern(traced, found[1])
 
 
-def _unexplained(traced: ReadsFrom, condition: Demand) -> Anomaly | None:
+def _find_read_anomaly(traced: ReadsFrom, condition: Condition) -> Anomaly | None:
     """Return the first read anomaly that violates the condition, or None."""
     if condition != "causes":
-        return odd(traced)
+        return find_read_anomaly(traced)
     fixed = {identity(traced.keys[key]) for key in traced.fixed}
     unsure_keys = {
-        identity(key) for key, _ in traced.started_as
+        identity(key) for key, _ in traced.initial_values
     } - fixed  # these reads may have seen an intermediate write
-    others = [read for read in traced.oddities if identity(read.key) not in unsure_keys]
-    return odd(replace(traced, oddities=tuple(others)), but=_ignored(condition))
+    others = [read for read in traced.read_anomalies if identity(read.key) not in unsure_keys]
+    return find_read_anomaly(replace(traced, read_anomalies=tuple(others)), ignore=_ignored_kinds(condition))
 
 
-def _ignored(condition: Demand) -> tuple[OddKind, ...]:
+def _ignored_kinds(condition: Condition) -> tuple[ReadAnomalyKind, ...]:
     """Return the kinds of read anomaly to ignore: internal and intermediate reads create no causal cycle."""
     return ("internal", "intermediate") if condition == "causes" else ()
 
 
-def _pattern(patterns: Patterns, condition: Demand) -> tuple[Demand, Pattern] | None:
+def _find_pattern(patterns: BadPatterns, condition: Condition) -> tuple[Condition, BadPattern] | None:
     """Return the first bad pattern that the condition forbids, with the weakest condition that forbids it."""
     if patterns.circular is not None:
         return "causes", patterns.circular
     if condition == "causes":
         return None
-    if found := patterns.overwritten or patterns.torn:
+    if found := patterns.overwritten or patterns.cyclic_past:
         return "past", found
     if condition == "past":
         return None
-    if patterns.disagreement is not None:
-        return "arbitration", patterns.disagreement
+    if patterns.cyclic_arbitration is not None:
+        return "arbitration", patterns.cyclic_arbitration
     if condition == "real-time" and patterns.traced.history.header.tells_real_time:
-        in_time = patterns.disagreement_in_time
+        in_time = patterns.cyclic_real_time
         return None if in_time is None else ("real-time", in_time)
     return None

@@ -10,7 +10,7 @@ from ...histories.trace import Note, Trace
 from ...histories.values import identity
 from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .tell import at, graph_of, tell, tell_path
+from .explain_messages import explain_path, format_note, format_time, graph_of
 
 METHOD = "vector clocks computed from the trace, O(n k)"
 
@@ -29,7 +29,7 @@ class ShownMessages:
     shown: set[Hashable] = field(default_factory=set)
     held: dict[Hashable, Posted] = field(default_factory=dict)
 
-    def lacking(self, post: Posted, order: HappensBefore) -> Posted | None:
+    def find_missing_cause(self, post: Posted, order: HappensBefore) -> Posted | None:
         """Return a causal predecessor of `post` that has not been shown, preferably the message it replies to."""
         parent = order.find(post.note.fact("reply_to"))
         if parent and parent.precedes(post) and identity(parent.message) not in self.shown:
@@ -39,7 +39,7 @@ class ShownMessages:
                 return order.of_node(node)[shown]
         return None
 
-    def take(self, post: Posted, order: HappensBefore, *, is_shown: bool) -> None:
+    def record(self, post: Posted, order: HappensBefore, *, is_shown: bool) -> None:
         """Record that the node has received or shown the message."""
         message = identity(post.message)
         if not is_shown:
@@ -53,10 +53,10 @@ class ShownMessages:
             complete += 1
         self.complete[post.node] = complete
 
-    def forget(self, order: HappensBefore) -> None:
+    def on_crash(self, order: HappensBefore) -> None:
         """Treat all held messages as shown, because a node that crashes need not show them."""
         for post in list(self.held.values()):
-            self.take(post, order, is_shown=True)
+            self.record(post, order, is_shown=True)
 
 
 class CausallyDelivered:
@@ -77,15 +77,15 @@ class CausallyDelivered:
         for place, note in enumerate(trace):
             messages = by_node[note.node]
             if note.kind == "crash":
-                messages.forget(order)
+                messages.on_crash(order)
             elif note.kind in {"posted", "delivered", "shown"}:
                 post = order.post_of(note)
                 if post is None:
-                    return Undecided(f"not applicable: {tell(note)}, which was never posted", **about)
-                lacking = messages.lacking(post, order) if note.kind == "shown" else None
+                    return Undecided(f"not applicable: {format_note(note)}, which was never posted", **about)
+                lacking = messages.find_missing_cause(post, order) if note.kind == "shown" else None
                 if lacking is not None:
-                    return Refuted(_too_early(trace[place:], order, post, lacking), operations=count, **about)
-                messages.take(post, order, is_shown=note.kind == "shown")
+                    return Refuted(_explain_early_show(trace[place:], order, post, lacking), operations=count, **about)
+                messages.record(post, order, is_shown=note.kind == "shown")
                 shown += note.kind == "shown"
         evidence = {
             "messages": count,
@@ -96,17 +96,17 @@ class CausallyDelivered:
         return Upheld({str(post): post.past for post in order.posts}, operations=count, evidence=evidence, **about)
 
 
-def _too_early(notes: Sequence[Note], order: HappensBefore, post: Posted, lacking: Posted) -> Anomaly:
+def _explain_early_show(notes: Sequence[Note], order: HappensBefore, post: Posted, lacking: Posted) -> Anomaly:
     """Explain that `notes[0]` shows `post` before its cause `lacking`; `notes` is the rest of the trace."""
     shown, path = notes[0], order.path(lacking, post)
     there = (note for note in notes[1:] if note.node == shown.node and note.kind == "shown")
     later = next((note for note in there if order.post_of(note) is lacking), None)
     edges = [(post.note, shown, "its message")]
     edges += [(shown, later, f"earlier at {shown.node}")] if later else []
-    ending = f"shows {lacking} only {at(later)}" if later else f"never shows {lacking}"
+    ending = f"shows {lacking} only {format_time(later)}" if later else f"never shows {lacking}"
     return Anomaly(
         kind="shown-before-its-cause",
-        story=(*tell_path(path), f"But {tell(shown)} {at(shown)}, and {ending}"),
+        story=(*explain_path(path), f"But {format_note(shown)} {format_time(shown)}, and {ending}"),
         facts=(lacking.note, post.note, shown),
         graph=graph_of(path, *edges),
     )

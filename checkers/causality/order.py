@@ -27,7 +27,7 @@ ENTRIES_MAX: Final = 2**28
 """Maximum number of vector clock entries for one history (1 GiB)."""
 
 
-def too_large(rows: int, chains: int) -> str | None:
+def check_clock_size(rows: int, chains: int) -> str | None:
     """Return the reason why vector clocks of this size are not computed, or None if they fit."""
     if rows * chains <= ENTRIES_MAX:
         return None
@@ -48,7 +48,7 @@ class Adjacency(NamedTuple):
     edges: Numbers
 
 
-def by_row(rows: int, ends: Numbers) -> Adjacency:
+def group_by_row(rows: int, ends: Numbers) -> Adjacency:
     """Group edge indices by the row in `ends`. O(rows + edges log edges)."""
     starts = np.zeros(rows + 1, dtype=np.int64)
     np.cumsum(np.bincount(ends, minlength=rows), out=starts[1:])
@@ -64,7 +64,7 @@ class Precedence:
     @cached_property
     def order(self) -> Numbers:
         """The rows in topological order, omitting those on or reachable from a cycle. O(rows + edges)."""
-        order: Numbers = self.order_twin() if self._core is None else self._core.order()
+        order: Numbers = self.order_fallback() if self._core is None else self._core.order()
         return order
 
     @property
@@ -77,7 +77,7 @@ class Precedence:
         The graph must be acyclic and have an edge from each row of a chain to the next.
         """
         if self._core is None:
-            return self.clocks_twin(chain, place)
+            return self.clocks_fallback(chain, place)
         lanes = _lanes(chain, place)
         clocks = np.zeros((self.rows, lanes[2]), dtype=np.int32)
         self._core.clocks(lanes, clocks)
@@ -92,7 +92,7 @@ class Precedence:
 
     # --- Python fallback
 
-    def order_twin(self) -> Numbers:
+    def order_fallback(self) -> Numbers:
         """Compute `order` by depth-first search."""
         causes = self._causes
         order, begun, done = list[int](), set[int](), set[int]()
@@ -110,7 +110,7 @@ class Precedence:
                     order.append(row)
         return np.array(order, dtype=np.int64)
 
-    def clocks_twin(self, chain: Numbers, place: Numbers) -> Clocks:
+    def clocks_fallback(self, chain: Numbers, place: Numbers) -> Clocks:
         clocks = np.zeros((self.rows, int(chain.max(initial=-1)) + 1), dtype=np.int32)
         clocks[np.arange(self.rows), chain] = place + 1
         views = list(clocks)
@@ -122,8 +122,8 @@ class Precedence:
     @cached_property
     def _causes(self) -> Sequence[list[int]]:
         """The direct predecessors of each row."""
-        before, after = joined(self.edges)
-        starts, by_end = by_row(self.rows, after)
+        before, after = concatenate_edges(self.edges)
+        starts, by_end = group_by_row(self.rows, after)
         return [before[by_end[begin:end]].tolist() for begin, end in pairwise(starts.tolist())]
 
 
@@ -144,13 +144,13 @@ def conflicts(reads: Numbers, writes: Numbers, chain: Numbers, place: Numbers, c
     `reads` has rows (reader, key, source), with a row or INITIAL as the source. `writes` has unique rows (writer, key).
     """
     if native.core is None:
-        return conflicts_twin(reads, writes, chain, place, clocks)
+        return conflicts_fallback(reads, writes, chain, place, clocks)
     keys = int(max(table[:, 1].max(initial=-1) for table in (reads, writes))) + 1
     found = native.core.causal_conflicts(*map(contiguous, (reads, writes)), keys, _lanes(chain, place), clocks)
     return Conflicts(*found)
 
 
-def conflicts_twin(reads: Numbers, writes: Numbers, chain: Numbers, place: Numbers, clocks: Clocks) -> Conflicts:
+def conflicts_fallback(reads: Numbers, writes: Numbers, chain: Numbers, place: Numbers, clocks: Clocks) -> Conflicts:
     if not len(reads) or not len(writes):
         return Conflicts(*np.zeros((2, 0), np.int64))
     writer, key = writes[:, 0], writes[:, 1]
@@ -185,7 +185,7 @@ def precedes(one: Numbers, other: Numbers, chain: Numbers, place: Numbers, clock
     return inside
 
 
-def joined(edges: Sequence[Pairs]) -> Pairs:
+def concatenate_edges(edges: Sequence[Pairs]) -> Pairs:
     before, after = (np.concatenate(ends) for ends in zip(*edges, strict=True))
     return before, after
 

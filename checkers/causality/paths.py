@@ -8,9 +8,9 @@ from math import inf
 from typing import Final
 
 from ..reads_from.traced import Numbers
-from .order import by_row
+from .order import group_by_row
 
-_TRIES: Final = 16
+_CYCLE_SHORTENINGS_MAX: Final = 16
 """Maximum number of edges of a cycle from which to search for a shorter cycle."""
 
 
@@ -19,7 +19,7 @@ class Predecessors:
 
     def __init__(self, rows: int, before: Numbers, after: Numbers) -> None:
         self.before, self.after = before.tolist(), after.tolist()
-        starts, edges = by_row(rows, after)
+        starts, edges = group_by_row(rows, after)
         self._starts, self._edges = starts.tolist(), edges.tolist()
         self._rows = rows
 
@@ -65,7 +65,7 @@ class Predecessors:
             walked.append(edge)
             row = self.before[edge]
         found = walked[seen[row] :][::-1]
-        for edge in found[:_TRIES]:
+        for edge in found[:_CYCLE_SHORTENINGS_MAX]:
             rest = self.path(self.after[edge], self.before[edge], shorter_than=len(found))
             if rest is not None and len(rest) + 1 < len(found):
                 found = [edge, *rest]

@@ -19,12 +19,12 @@ import numpy as np
 
 from ..reads_from.reading import Hop
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from .causal_order import CausalOrder, Edges, Relation, real_time_edges
 from .order import Precedence
-from .past import CausalOrder, Edges, Relation, real_time_edges
 
 
 @dataclass(frozen=True)
-class Pattern:
+class BadPattern:
     """An instance of a bad pattern.
 
     Attributes:
@@ -45,7 +45,7 @@ class Pattern:
         return (*(each for step in self.cycle for each in (*step.support, step)), *self.seen)
 
 
-class Patterns:
+class BadPatterns:
     """The bad patterns of one history, each computed on demand."""
 
     def __init__(self, traced: ReadsFrom) -> None:
@@ -64,12 +64,12 @@ class Patterns:
         return Relation(rows, *self.arbitration.parts, *edges)
 
     @cached_property
-    def circular(self) -> Pattern | None:
+    def circular(self) -> BadPattern | None:
         """A cycle in the causal order (CyclicCO)."""
-        return Pattern("cyclic-causality", self.past.causes.cycle()) if self.past.causes.is_cyclic else None
+        return BadPattern("cyclic-causality", self.past.causes.cycle()) if self.past.causes.is_cyclic else None
 
     @cached_property
-    def overwritten(self) -> Pattern | None:
+    def overwritten(self) -> BadPattern | None:
         """A read of a value that is overwritten in its causal past (WriteCORead, WriteCOInitRead).
 
         Requires an acyclic causal order.
@@ -84,11 +84,11 @@ class Patterns:
         reader, source = int(reads[read, 0]), int(reads[read, 2])
         seen = self.past.causes.path(over, reader)
         if source == INITIAL:
-            return Pattern("overwritten-initial-read", (), read, seen)
-        return Pattern("overwritten-read", self.past.causes.path(source, over), read, seen)
+            return BadPattern("overwritten-initial-read", (), read, seen)
+        return BadPattern("overwritten-read", self.past.causes.path(source, over), read, seen)
 
     @cached_property
-    def torn(self) -> Pattern | None:
+    def cyclic_past(self) -> BadPattern | None:
         """A transaction whose reads match no single order of its causal past. Requires no overwritten read."""
         edges = self.past.conflict_edges
         reader = self.traced.reads[edges.cause, 0]
@@ -112,22 +112,22 @@ class Patterns:
         return Precedence(len(before), [(one[leads], other[leads])]).is_cyclic
 
     @cached_property
-    def disagreement(self) -> Pattern | None:
+    def cyclic_arbitration(self) -> BadPattern | None:
         """A cycle of causal and conflict edges (CyclicCF). Requires no overwritten read."""
         return self._cyclic("cyclic-arbitration", self.arbitration)
 
     @cached_property
-    def disagreement_in_time(self) -> Pattern | None:
+    def cyclic_real_time(self) -> BadPattern | None:
         """A cycle of causal, conflict and real-time edges."""
         return self._cyclic("cyclic-time", self.in_real_time)
 
-    def _cyclic(self, kind: str, relation: Relation) -> Pattern | None:
+    def _cyclic(self, kind: str, relation: Relation) -> BadPattern | None:
         if not relation.is_cyclic:
             return None
-        return Pattern(kind, tuple(self._supported(step) for step in relation.cycle()))
+        return BadPattern(kind, tuple(self._with_support(step) for step in relation.cycle()))
 
-    def _supported(self, step: Hop) -> Hop:
-        if step.why != "conflict":
+    def _with_support(self, step: Hop) -> Hop:
+        if step.kind != "conflict":
             return step
         reader = int(self.traced.reads[step.read, 0])
         return step._replace(support=self.past.causes.path(step.before, reader))

@@ -10,13 +10,13 @@ from typing import Literal, TypeAlias
 import numpy as np
 
 from ...histories.history import History
+from ..reads_from.inference import reads_from
 from ..reads_from.traced import INITIAL, NEVER, Numbers, Outside, ReadsFrom
-from ..reads_from.tracing import reads_from
 
-Demand: TypeAlias = Literal["causes", "past", "arbitration", "real-time"]
+Condition: TypeAlias = Literal["causes", "past", "arbitration", "real-time"]
 
 
-class NoWitness(Exception):
+class InvalidWitness(Exception):
     """A witness is invalid; the message says why."""
 
 
@@ -26,14 +26,14 @@ class CausalWitness:
 
     Attributes:
         order: Transaction indices in `reads_from(history, outside=outside)`.
-        demand: The condition that the order meets; each includes the previous ones. `causes`: it extends session order
+        condition: The condition that the order meets; each includes the previous ones. `causes`: it extends session order
             and reads-from. `past`: no read returns a value that is overwritten in its causal past. `arbitration`: each
             read returns the last write of its key in its causal past, by this order. `real-time`: it respects real-time
             order.
     """
 
     order: Numbers
-    demand: Demand
+    condition: Condition
     outside: Outside = "nothing"
 
     def recheck(self, history: History) -> None:
@@ -43,20 +43,20 @@ class CausalWitness:
             InvalidWitness: The order does not meet the condition for this history.
         """
         traced = reads_from(history, outside=self.outside)
-        if traced.oddities:
-            raise NoWitness("a read matches no write")
+        if traced.read_anomalies:
+            raise InvalidWitness("a read matches no write")
         if not np.array_equal(np.sort(self.order), np.arange(len(traced))):
-            raise NoWitness("the order is not a permutation of the transactions")
+            raise InvalidWitness("the order is not a permutation of the transactions")
         rank = np.empty(len(traced), dtype=np.int64)
         rank[self.order] = np.arange(len(traced))
         before, after = _causes(traced)
         late = np.flatnonzero(rank[before] > rank[after])
         if len(late):
-            raise NoWitness(f"{after[late[0]]} comes before its cause {before[late[0]]}")
-        if self.demand != "causes":
+            raise InvalidWitness(f"{after[late[0]]} comes before its cause {before[late[0]]}")
+        if self.condition != "causes":
             in_order = np.argsort(rank[after], kind="stable")
-            _Replay(traced, before[in_order], after[in_order]).check(None if self.demand == "past" else rank)
-        if self.demand == "real-time":
+            _Replay(traced, before[in_order], after[in_order]).check(None if self.condition == "past" else rank)
+        if self.condition == "real-time":
             _check_real_time(traced, self.order)
 
 
@@ -131,7 +131,7 @@ class _Replay:
                     (source for source, _ in left if not any(self._knows(each, source) for _, each in left)), None
                 )
                 if last is None:
-                    raise NoWitness(f"no order of the causal past of {reader} explains all of its reads")
+                    raise InvalidWitness(f"no order of the causal past of {reader} explains all of its reads")
                 left = [(source, earlier) for source, earlier in left if source != last]
 
     def _knows(self, row: int, other: int) -> bool:
@@ -142,18 +142,18 @@ class _Replay:
         wrong = source == INITIAL
         if wrong.any():
             at = int(np.argmax(wrong))
-            raise NoWitness(f"{reader[at]} reads the initial value, and {last[at]} is in its past")
+            raise InvalidWitness(f"{reader[at]} reads the initial value, and {last[at]} is in its past")
         wrong = self.pasts[last, self.thread[source]] > self.traced.position[source]
         if wrong.any():
             at = int(np.argmax(wrong))
-            raise NoWitness(f"{reader[at]} reads {source[at]}, which {last[at]} in its past has overwritten")
+            raise InvalidWitness(f"{reader[at]} reads {source[at]}, which {last[at]} in its past has overwritten")
         if rank is not None and (wrong := rank[last] > rank[source]).any():
             at = int(np.argmax(wrong))
-            raise NoWitness(f"{reader[at]} reads {source[at]}, and {last[at]} in its past is arbitrated after it")
+            raise InvalidWitness(f"{reader[at]} reads {source[at]}, and {last[at]} in its past is arbitrated after it")
 
 
 def _check_real_time(traced: ReadsFrom, order: Numbers) -> None:
     earliest = np.minimum.accumulate(np.append(traced.ended[order], NEVER)[::-1])[::-1][1:]
     late = order[(traced.numbers[order] >= 0) & (earliest < traced.began[order])]
     if len(late):
-        raise NoWitness(f"{late[0]} is ordered before an operation that precedes it in real time")
+        raise InvalidWitness(f"{late[0]} is ordered before an operation that precedes it in real time")

@@ -57,11 +57,11 @@ class Agreement(LogProperty):
         if first is None:
             known[key] = _Decision(slot, value, note)
         elif not is_same(first.value, value):
-            return _disagree(first, _Decision(slot, value, note))
+            return _explain_disagreement(first, _Decision(slot, value, note))
         return None
 
 
-def _disagree(first: _Decision, second: _Decision) -> Anomaly:
+def _explain_disagreement(first: _Decision, second: _Decision) -> Anomaly:
     slot = to_json(first.slot)
     headline = (
         f"{first.note.node} decides {to_json(first.value)} for slot {slot}, "
@@ -136,7 +136,7 @@ class OneAnswer:
 
     def check(self, history: History, /) -> Verdict:
         """Return Refuted for the first result that differs or was not proposed, or Undecided if all results are null."""
-        responses = list(_answers(history))
+        responses = list(_responses(history))
         if not responses:
             return Undecided("nothing to check: no operation returned a value", checker=self.name)
         proposed = self._proposed(history)
@@ -165,7 +165,7 @@ class OneAnswer:
         return Refuted(Anomaly(kind, lines, operations=operations), checker=self.name)
 
 
-def _answers(history: History) -> Iterator[Operation]:
+def _responses(history: History) -> Iterator[Operation]:
     """Yield the operations that returned a value, in completion order."""
     completed = [each for each in history.operations if each.outcome is Kind.OK and each.result is not None]
     yield from sorted(completed, key=lambda operation: operation.ended or 0)

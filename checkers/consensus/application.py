@@ -96,14 +96,14 @@ class AppliesInOrder(SafetyProperty):
         self.judged += 1
         index, before = number(note, "index"), self._at.get(note.node)
         self._at[note.node] = _Position(index, note)
-        return _went_back(before, note) if before is not None and index < before.at else None
+        return _explain_regression(before, note) if before is not None and index < before.at else None
 
     def _apply(self, note: Note) -> Anomaly | None:
         self.judged += 1
         index, before = number(note, "index"), self._at.get(note.node)
         self._at[note.node] = _Position(index, note)
         if before is not None and index <= before.at:
-            return _went_back(before, note)
+            return _explain_regression(before, note)
         passed = self._take_effect(index, note)
         if passed is not None:
             return passed
@@ -116,19 +116,19 @@ class AppliesInOrder(SafetyProperty):
             return None
         self._effects[index] = note
         insort(self._indices, index)
-        return next((_gap(skip, note) for skip in self._skips if skip.after < index < skip.before), None)
+        return next((_explain_gap(skip, note) for skip in self._skips if skip.after < index < skip.before), None)
 
     def _skip(self, skip: _Skip) -> Anomaly | None:
         if skip.before <= skip.after + 1:
             return None
         at = bisect_right(self._indices, skip.after)
         if at < len(self._indices) and self._indices[at] < skip.before:
-            return _gap(skip, self._effects[self._indices[at]])
+            return _explain_gap(skip, self._effects[self._indices[at]])
         self._skips.append(skip)
         return None
 
 
-def _went_back(before: _Position, note: Note) -> Anomaly:
+def _explain_regression(before: _Position, note: Note) -> Anomaly:
     index, verb = number(note, "index"), "applies" if note.kind == "applied" else "jumps to"
     if before.note.kind != "applied":
         headline = f"{note.node} {verb} index {index} after a snapshot at index {before.at}:"
@@ -141,7 +141,7 @@ def _went_back(before: _Position, note: Note) -> Anomaly:
     return tell(kind, headline, before.note, note, because=rule)
 
 
-def _gap(skip: _Skip, effect: Note) -> Anomaly:
+def _explain_gap(skip: _Skip, effect: Note) -> Anomaly:
     index, skipping = number(effect, "index"), skip.note
     before = f"after index {skip.after}" if skip.after else "first"
     return tell(

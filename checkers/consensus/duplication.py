@@ -64,8 +64,8 @@ class AtMostOnce(SafetyProperty):
         first = self._effects.setdefault(command, note)
         here = self._here.setdefault(note.node, {}).setdefault(command, note)
         if number(first, "index") != index:
-            return _twice("takes effect at two indices", first, note)
-        return None if here is note else _twice(f"takes effect twice at {note.node}", here, note)
+            return _explain_duplicate("takes effect at two indices", first, note)
+        return None if here is note else _explain_duplicate(f"takes effect twice at {note.node}", here, note)
 
     def conclude(self) -> Anomaly | None:
         """Return an anomaly if an acknowledged command was skipped."""
@@ -74,7 +74,7 @@ class AtMostOnce(SafetyProperty):
             return None
         for command, acknowledged in self._acknowledged.items():
             if command not in self._effects and number(passed, "index") >= number(acknowledged, "index"):
-                return _never(acknowledged, passed)
+                return _explain_missing(acknowledged, passed)
         return None
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
@@ -88,12 +88,12 @@ def _command(note: Note) -> Any:
     return identity(client), identity(msg_id)
 
 
-def _twice(what: str, first: Note, second: Note) -> Anomaly:
+def _explain_duplicate(what: str, first: Note, second: Note) -> Anomaly:
     headline = f"Command {to_json(first.fact('msg_id'))} of {first.fact('client')} {what}:"
     return tell("two-effects", headline, first, second, because="A command must take effect at most once.")
 
 
-def _never(acknowledged: Note, passed: Note) -> Anomaly:
+def _explain_missing(acknowledged: Note, passed: Note) -> Anomaly:
     headline = (
         f"Command {to_json(acknowledged.fact('msg_id'))} of {acknowledged.fact('client')} was acknowledged at index "
         f"{number(acknowledged, 'index')}; index {number(passed, 'index')} was applied, but the command was not:"
@@ -123,7 +123,9 @@ class TokensOnce:
             checked += sum(token in tokens for token in seen)
             twice = next((token for token, count in seen.items() if count > 1 and token in tokens), None)
             if twice is not None:
-                return Refuted(_read_twice(tokens[twice], read), checker=self.name, operations=len(operations))
+                return Refuted(
+                    _explain_duplicate_read(tokens[twice], read), checker=self.name, operations=len(operations)
+                )
         evidence = {"tokens": len(tokens), "judged": checked}
         if not checked:
             return Undecided(
@@ -138,7 +140,7 @@ def _tokens(operations: Iterable[Operation]) -> dict[Any, Operation]:
     return {token: sent[0] for token, sent in senders.items() if len(sent) == 1}
 
 
-def _read_twice(sender: Operation, read: Operation) -> Anomaly:
+def _explain_duplicate_read(sender: Operation, read: Operation) -> Anomaly:
     token: Value = sender.argument
     lines = (
         f"{to_json(token)} was sent once but read twice:",

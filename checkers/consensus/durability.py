@@ -11,7 +11,7 @@ from ..grouping import grouped
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import HeldEntry, KnownLog, LogChange, Members, Quorum
+from .log_state import KnownLog, LogChange, LogEntry, Members, Quorum
 from .paxos import ballot_of
 from .replicas import LogProperty
 
@@ -53,8 +53,8 @@ class Durable(LogProperty):
             return None
         self._settled = change.settled or self._settled
         if change.settled is not None:
-            return self._judge_again(note, change.all_logs, 1, "is not on a majority of the new members")
-        return self._judge_again(note, change.all_logs, change.lost_from or 1, f"{note.node} has lost it")
+            return self._recheck(note, change.all_logs, 1, "is not on a majority of the new members")
+        return self._recheck(note, change.all_logs, change.lost_from or 1, f"{note.node} has lost it")
 
     def _acknowledge(self, note: Note, quorum: Quorum) -> Anomaly | None:
         self.judged += 1
@@ -62,11 +62,11 @@ class Durable(LogProperty):
         self._acknowledged.setdefault((index, term), _Acknowledged(note, quorum.in_force))
         if any(configuration.has_majority(quorum.holders) for configuration in quorum.in_force):
             return None
-        count = _count(quorum.holders, quorum.in_force)
+        count = _describe_holders(quorum.holders, quorum.in_force)
         headline = f"{note.node} acknowledges index {index} of term {term}; {count}:"
         return tell("too-few-disks", headline, *_notes_of(quorum.holders, quorum.in_force), note, because=RULE)
 
-    def _judge_again(self, note: Note, logs: Mapping[str, KnownLog], lost_from: int, why: str) -> Anomaly | None:
+    def _recheck(self, note: Note, logs: Mapping[str, KnownLog], lost_from: int, why: str) -> Anomaly | None:
         """Recheck the acknowledged entries at `lost_from` and above."""
         for (index, term), acknowledged in self._acknowledged.items():
             if index < lost_from:
@@ -74,7 +74,9 @@ class Durable(LogProperty):
             in_force = self._now_in_force(acknowledged)
             holders = {node: log.known.get(index) for node, log in logs.items() if log.may_hold(index, term)}
             if not any(configuration.has_majority(holders) for configuration in in_force):
-                headline = f"Index {index} of term {term} was acknowledged, and {why}; {_count(holders, in_force)}:"
+                headline = (
+                    f"Index {index} of term {term} was acknowledged, and {why}; {_describe_holders(holders, in_force)}:"
+                )
                 notes = (acknowledged.note, *_notes_of(holders, in_force), note)
                 return tell("acknowledged-lost", headline, *notes, because=RULE)
         return None
@@ -85,7 +87,7 @@ class Durable(LogProperty):
         return [settled] if settled is not None and is_superseded else acknowledged.in_force
 
 
-def _count(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members]) -> str:
+def _describe_holders(holders: Mapping[str, LogEntry | None], in_force: Sequence[Members]) -> str:
     members = in_force[-1].members
     found = [node for node in members if node in holders]
     if found:
@@ -93,7 +95,7 @@ def _count(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members])
     return f"none of {len(members)} disks has it" if len(members) > 1 else "the only disk does not have it"
 
 
-def _notes_of(holders: Mapping[str, HeldEntry | None], in_force: Sequence[Members]) -> list[Note]:
+def _notes_of(holders: Mapping[str, LogEntry | None], in_force: Sequence[Members]) -> list[Note]:
     """Return the notes in which the members reported holding the entry."""
     return [held.note for node in in_force[-1].members if (held := holders.get(node)) is not None]
 
@@ -104,20 +106,20 @@ class _Disk:
     def __init__(self) -> None:
         self.held: dict[int, Note] = {}
         self.snapshot = 0
-        self.told_again: dict[int, Note] | None = None
+        self.recovered: dict[int, Note] | None = None
 
     def observe(self, note: Note) -> bool:
         """Process a note of this node, and return whether the disk may have lost data."""
         if note.kind in LIFECYCLE:
-            self.told_again = {}
+            self.recovered = {}
         elif note.kind in TRANSPORT:
             return False
         elif note.kind == "accepted":
             _hold(self.held, note)
-            if self.told_again is not None:
-                _hold(self.told_again, note)
-        elif self.told_again is not None:
-            self.held, self.told_again = self.told_again, None
+            if self.recovered is not None:
+                _hold(self.recovered, note)
+        elif self.recovered is not None:
+            self.held, self.recovered = self.recovered, None
             self.snapshot = number(note, "snapshot_index") if note.kind == "restored" else 0
             return True
         elif note.kind in {"compacted", "installed"}:
@@ -155,10 +157,10 @@ class DecreesDurable(SafetyProperty):
             self.judged += 1
             slot = number(note, "index")
             self._acknowledged.setdefault(slot, note)
-            return None if self._is_durable(slot) else self._tell("too-few-disks", slot, note)
+            return None if self._is_durable(slot) else self._explain("too-few-disks", slot, note)
         if has_lost:
             lost = next((slot for slot in self._acknowledged if not self._is_durable(slot)), None)
-            return None if lost is None else self._tell("acknowledged-lost", lost, self._acknowledged[lost], note)
+            return None if lost is None else self._explain("acknowledged-lost", lost, self._acknowledged[lost], note)
         return None
 
     def _acceptances(self, slot: int) -> dict[Any, list[Note]]:
@@ -170,7 +172,7 @@ class DecreesDurable(SafetyProperty):
         most = max(map(len, self._acceptances(slot).values()), default=0)
         return 2 * (covered + most) > len(self._disks)
 
-    def _tell(self, kind: str, slot: int, *notes: Note) -> Anomaly:
+    def _explain(self, kind: str, slot: int, *notes: Note) -> Anomaly:
         most = max(self._acceptances(slot).values(), key=len, default=[])
         holders = [note.node for note in most]
         holders += [node for node, disk in self._disks.items() if slot <= disk.snapshot]

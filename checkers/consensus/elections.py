@@ -12,7 +12,7 @@ from ...histories.values import Value
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import HeldEntry, LogChange, Quorum
+from .log_state import LogChange, LogEntry, Quorum
 from .replicas import LogProperty
 
 
@@ -107,7 +107,7 @@ class EntitledAnswers(SafetyProperty):
     def _begin(self) -> None:
         self._led: dict[str, dict[int, Note]] = {}
         self._leaders: dict[int, dict[str, Note]] = {}
-        self._answers: dict[int, Note] = {}
+        self._acks: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind in LIFECYCLE:
@@ -115,20 +115,20 @@ class EntitledAnswers(SafetyProperty):
         elif note.kind == "leads":
             return self._lead(note)
         elif note.kind == "acknowledged" and note.fact("index") is not None:
-            return self._answer(note)
+            return self._acknowledge(note)
         return None
 
     def _lead(self, note: Note) -> Anomaly | None:
         term = number(note, "term")
         self._led.setdefault(note.node, {})[term] = note
         self._leaders.setdefault(term, {}).setdefault(note.node, note)
-        ack = self._answers.get(term)
+        ack = self._acks.get(term)
         return _two_leaders(ack, note) if ack is not None and ack.node != note.node else None
 
-    def _answer(self, note: Note) -> Anomaly | None:
+    def _acknowledge(self, note: Note) -> Anomaly | None:
         self.judged += 1
         term = number(note, "term")
-        self._answers.setdefault(term, note)
+        self._acks.setdefault(term, note)
         others = (leads for node, leads in self._leaders.get(term, {}).items() if node != note.node)
         if other := next(others, None):
             return _two_leaders(note, other)
@@ -151,7 +151,7 @@ def _no_leader(ack: Note) -> Anomaly:
 
 QUORUM: Final = "A leader may commit only entries that are durable on a majority of the members."
 OWN_TERM: Final = "A leader may commit by counting replicas only in its own term; earlier entries commit indirectly."
-STANDS: Final = "A node's commit index must never decrease within an incarnation."
+COMMIT_MONOTONE: Final = "A node's commit index must never decrease within an incarnation."
 
 
 class CommitStands(SafetyProperty):
@@ -183,7 +183,7 @@ class CommitStands(SafetyProperty):
             return None
         lost = f"index {had}" if index + 1 == had else f"indices {index + 1} to {had}"
         headline = f"{note.node} no longer considers {lost} committed:"
-        return tell("commit-went-back", headline, before, note, because=STANDS)
+        return tell("commit-went-back", headline, before, note, because=COMMIT_MONOTONE)
 
 
 class CommitByQuorum(LogProperty):
@@ -216,7 +216,7 @@ class CommitByQuorum(LogProperty):
         )
 
 
-def _by_count(quorum: Quorum, held: HeldEntry, leads: Note, note: Note) -> Anomaly | None:
+def _by_count(quorum: Quorum, held: LogEntry, leads: Note, note: Note) -> Anomaly | None:
     configuration = quorum.in_force[-1]
     if configuration.has_majority(quorum.holders):
         return None
@@ -230,7 +230,7 @@ def _by_count(quorum: Quorum, held: HeldEntry, leads: Note, note: Note) -> Anoma
     return tell("too-few-disks", headline, leads, *notes, note, because=QUORUM)
 
 
-def _by_term(held: HeldEntry, leads: Note, note: Note) -> Anomaly | None:
+def _by_term(held: LogEntry, leads: Note, note: Note) -> Anomaly | None:
     term = number(leads, "term")
     if held.term >= term:
         return None

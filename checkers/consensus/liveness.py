@@ -32,12 +32,12 @@ class Reelection(Timely):
         crashes = _leader_crashes(evidence.trace)
         if not crashes:
             return Undecided("nothing to check: no leader crashed", checker=self.name, method=METHOD)
-        verdicts = [self._judge(evidence, leads, crash) for leads, crash in crashes]
+        verdicts = [self._check_crash(evidence, leads, crash) for leads, crash in crashes]
         took = max(verdict.evidence.get("took_ns", 0) for verdict in verdicts)
         stats = {"leader_crashes": len(crashes), "took_ns": took}
         return gravest(verdicts, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
-    def _judge(self, evidence: Evidence, leads: Note, crash: Note) -> Verdict:
+    def _check_crash(self, evidence: Evidence, leads: Note, crash: Note) -> Verdict:
         since = max(crash.time, Timeline(evidence).heal_ns or 0)
         successor = next((note for note in evidence.trace.of_kind("leads") if note.time >= crash.time), None)
         return self.deadline(evidence, since).noted(f"a leader after {leads.node}", successor, leads, crash)
@@ -76,13 +76,13 @@ class Decides(Timely):
         healed = Timeline(evidence).heal_ns
         if healed is None:
             return Undecided("nothing to check: the history has no heal phase", checker=self.name)
-        asked = healed if self.asks is None else _first_asked(evidence.history, self.asks, after_ns=healed)
+        asked = healed if self.asks is None else _first_request(evidence.history, self.asks, after_ns=healed)
         if asked is None:
             return Undecided("nothing to check: no client requested a decision after the heal", checker=self.name)
         return self.deadline(evidence, asked).noted("a new decision", _first_new_decision(evidence, after_ns=healed))
 
 
-def _first_asked(history: History, asks: Callable[[Operation], bool], *, after_ns: int) -> int | None:
+def _first_request(history: History, asks: Callable[[Operation], bool], *, after_ns: int) -> int | None:
     times = [operation.invoked_ns for operation in history.operations if asks(operation)]
     return min((time for time in times if time is not None and time >= after_ns), default=None)
 
@@ -114,7 +114,7 @@ COMMITTED_UP_TO: Final = {"committed": "index", "installed": "index", "restored"
 """The kinds of note that report a commit index, and the fact that holds the index."""
 
 
-class _Behind(NamedTuple):
+class _CatchUp(NamedTuple):
     """A live member, and the note with which it caught up (None if it never did)."""
 
     node: str
@@ -141,7 +141,7 @@ class CatchesUp(Timely):
         since, members = _membership(evidence.trace)
         index = number(goal, "index")
         found = []
-        for each in _living(evidence.trace, members, index):
+        for each in _live_members(evidence.trace, members, index):
             since_ns = healed if each.node in evidence.trace.nodes else max(healed, since)
             what = f"a commit of index {index} at {each.node}"
             found.append(self.deadline(evidence, since_ns).noted(what, each.knows, goal))
@@ -163,7 +163,7 @@ def behind_at_heal(evidence: Evidence) -> int:
     if healed is None or goal is None:
         return 0
     _, members = _membership(evidence.trace)
-    living = _living(evidence.trace, members, number(goal, "index"))
+    living = _live_members(evidence.trace, members, number(goal, "index"))
     return sum(each.knows is None or each.knows.time > healed for each in living)
 
 
@@ -187,7 +187,7 @@ def _membership(trace: Trace) -> tuple[int, tuple[str, ...]]:
     return since, tuple(str(member) for member in members)
 
 
-def _living(trace: Trace, members: tuple[str, ...], index: int) -> Iterator[_Behind]:
+def _live_members(trace: Trace, members: tuple[str, ...], index: int) -> Iterator[_CatchUp]:
     """Return each member that is up at the end, with the note in which its last incarnation committed `index`."""
     knows: dict[str, Note | None] = {}
     for note in trace:
@@ -197,4 +197,4 @@ def _living(trace: Trace, members: tuple[str, ...], index: int) -> Iterator[_Beh
             knows.pop(note.node, None)
         elif note.kind in COMMITTED_UP_TO and number(note, COMMITTED_UP_TO[note.kind]) >= index:
             knows[note.node] = knows.get(note.node) or note
-    return (_Behind(node, knows[node]) for node in members if node in knows)
+    return (_CatchUp(node, knows[node]) for node in members if node in knows)

@@ -63,7 +63,7 @@ class Prefixes:
         return self._of_entry.get((index, term))
 
 
-class HeldEntry(msgspec.Struct, frozen=True):
+class LogEntry(msgspec.Struct, frozen=True):
     """An entry in a node's log.
 
     `note` is the `appended` or `installed` note that reported it. `prefix` is None if an earlier entry is unknown.
@@ -75,7 +75,7 @@ class HeldEntry(msgspec.Struct, frozen=True):
     note: Note
     prefix: LogPrefix | None
 
-    def is_same_entry(self, other: HeldEntry) -> bool:
+    def is_same_entry(self, other: LogEntry) -> bool:
         """Return whether index, term and command are equal."""
         return self.index == other.index and self.term == other.term and is_same(self.command, other.command)
 
@@ -102,22 +102,22 @@ class Configurations:
         self._from: list[Members] = []
         self._settled = 0
 
-    def go_by(self, note: Note) -> None:
+    def configure(self, note: Note) -> None:
         """Process a `configured` note. Configurations at its index or later were truncated and are dropped."""
         index, members = number(note, "index"), note.facts[1]
         if not isinstance(members, tuple) or not all(isinstance(member, str) for member in members):
             raise malformed_note(note, "members", "are not a list of nodes")
         self._from = [known for known in self._from if known.index < index]
         self._from.append(Members(index, tuple(map(str, members))))
-        self.settle(self._settled)
+        self.commit(self._settled)
 
-    def settle(self, index: int) -> None:
+    def commit(self, index: int) -> None:
         """Mark entries up to `index` as committed, and keep only the last committed configuration."""
         self._settled = max(self._settled, index)
         while len(self._from) > 1 and self._from[1].index <= self._settled:
             del self._from[0]
 
-    def unsettle(self, first: int) -> None:
+    def truncate(self, first: int) -> None:
         """Mark entries from `first` on as truncated, even if they were reported as committed."""
         self._settled = min(self._settled, first - 1)
 
@@ -126,7 +126,7 @@ class Configurations:
         return tuple(self._from)
 
     @property
-    def settled(self) -> Members | None:
+    def last_committed(self) -> Members | None:
         """The last configuration known to be committed."""
         return self._from[0] if self._from and self._from[0].index <= self._settled else None
 
@@ -140,7 +140,7 @@ class KnownLog(msgspec.Struct, frozen=True):
         open_from: The index from which a silent node may have more entries, or None if it has no more.
     """
 
-    known: Mapping[int, HeldEntry]
+    known: Mapping[int, LogEntry]
     unknown: range
     open_from: int | None = None
 
@@ -162,9 +162,9 @@ class Quorum(msgspec.Struct, frozen=True):
         leads: That node's `leads` note, if it is the leader.
     """
 
-    holders: Mapping[str, HeldEntry | None]
+    holders: Mapping[str, LogEntry | None]
     in_force: Sequence[Members]
-    held: HeldEntry | None
+    held: LogEntry | None
     leads: Note | None
 
 
@@ -183,10 +183,10 @@ class LogChange(msgspec.Struct, frozen=True):
         settled: A configuration that is now known to be committed for the first time.
     """
 
-    placed: tuple[HeldEntry, ...] = ()
-    lost: tuple[HeldEntry, ...] = ()
+    placed: tuple[LogEntry, ...] = ()
+    lost: tuple[LogEntry, ...] = ()
     lost_from: int | None = None
-    committed: tuple[HeldEntry, ...] = ()
+    committed: tuple[LogEntry, ...] = ()
     term: int | None = None
     elected: KnownLog | None = None
     quorum: Quorum | None = None

@@ -12,7 +12,7 @@ from ...histories.trace import LIFECYCLE, Note
 from ...histories.values import to_json
 from ..runs.notes import number, tell
 from ..verdict import Anomaly
-from .log_state import HeldEntry, KnownLog, LogChange, LogPrefix
+from .log_state import KnownLog, LogChange, LogEntry, LogPrefix
 from .replicas import LogProperty
 
 
@@ -41,7 +41,7 @@ class LeaderAppendOnly(LogProperty):
                 del self._leads[note.node]
             return None
         self.judged += 1
-        return None if change.lost_from is None else _rewrites(leads, note, change)
+        return None if change.lost_from is None else _explain_rewrite(leads, note, change)
 
 
 REWRITES: Final = frozenset({"appended", "truncated", "installed"})
@@ -52,7 +52,7 @@ def _is_in_higher_term(note: Note, *, than: Note) -> bool:
     return note.kind in {"term", "voted", "restored"} and number(note, "term") > number(than, "term")
 
 
-def _rewrites(leads: Note, note: Note, change: LogChange) -> Anomaly:
+def _explain_rewrite(leads: Note, note: Note, change: LogChange) -> Anomaly:
     verb = "overwrites" if note.kind == "appended" else "deletes"
     headline = (
         f"{note.node} leads in term {number(leads, 'term')}, and {verb} its log from index {change.lost_from} on:"
@@ -73,7 +73,7 @@ class LogMatching(LogProperty):
 
     def _begin(self) -> None:
         super()._begin()
-        self._first: dict[tuple[int, int], HeldEntry] = {}
+        self._first: dict[tuple[int, int], LogEntry] = {}
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Compare each added entry with the first entry seen at its index and term."""
@@ -84,7 +84,7 @@ class LogMatching(LogProperty):
                 return anomaly
         return None
 
-    def _compare(self, held: HeldEntry, note: Note) -> Anomaly | None:
+    def _compare(self, held: LogEntry, note: Note) -> Anomaly | None:
         where = held.index, held.term
         first = self._first.setdefault(where, held)
         if first is held or (first.prefix is held.prefix and held.prefix is not None):
@@ -98,7 +98,7 @@ class LogMatching(LogProperty):
         return None
 
 
-def _two_entries(first: HeldEntry, second: HeldEntry) -> Anomaly:
+def _two_entries(first: LogEntry, second: LogEntry) -> Anomaly:
     return tell(
         "two-entries",
         f"At index {first.index}, term {first.term}, {first.note.node} has {to_json(first.command)} "
@@ -109,7 +109,7 @@ def _two_entries(first: HeldEntry, second: HeldEntry) -> Anomaly:
     )
 
 
-def _two_prefixes(first: HeldEntry, second: HeldEntry, last: Note) -> Anomaly:
+def _two_prefixes(first: LogEntry, second: LogEntry, last: Note) -> Anomaly:
     mine, theirs = _lowest_difference(first.prefix, second.prefix)
     notes = dict.fromkeys((first.note, second.note, last))
     return tell(
@@ -148,7 +148,7 @@ def _describe(entry: LogPrefix | None) -> str:
 class _Commit(NamedTuple):
     """An entry, the lowest term in which a node reported it as committed, and that note."""
 
-    held: HeldEntry
+    held: LogEntry
     term: int
     note: Note
 
@@ -189,12 +189,12 @@ class LeaderCompleteness(LogProperty):
         self._highest_term = max(self._highest_term, election.term)
         return self._first_gap(self._commits.values(), [election])
 
-    def _commit(self, note: Note, term: int, committed: Sequence[HeldEntry]) -> Anomaly | None:
-        new_commits = [_Commit(held, term, note) for held in committed if self._is_news(held, term)]
+    def _commit(self, note: Note, term: int, committed: Sequence[LogEntry]) -> Anomaly | None:
+        new_commits = [_Commit(held, term, note) for held in committed if self._is_new(held, term)]
         self._commits.update({_key(commit.held): commit for commit in new_commits})
         return self._first_gap(new_commits, self._elections) if term < self._highest_term else None
 
-    def _is_news(self, held: HeldEntry, term: int) -> bool:
+    def _is_new(self, held: LogEntry, term: int) -> bool:
         known = self._commits.get(_key(held))
         return known is None or term < known.term
 
@@ -204,7 +204,7 @@ class LeaderCompleteness(LogProperty):
                 if election.term > commit.term:
                     self.judged += 1
                     if _is_missing(commit.held, election):
-                        return _incomplete(commit, election, self.settled)
+                        return _explain_incomplete(commit, election, self.settled)
         return None
 
 
@@ -224,19 +224,19 @@ class KeepsAcknowledged(LeaderCompleteness):
         return None
 
 
-def _key(held: HeldEntry) -> Any:
+def _key(held: LogEntry) -> Any:
     """Return a key that identifies the entry and, if known, the log before it."""
     return held.entry if held.prefix is None else held.prefix
 
 
-def _is_missing(held: HeldEntry, election: _Election) -> bool:
+def _is_missing(held: LogEntry, election: _Election) -> bool:
     there = election.log.known.get(held.index)
     if there is None:
         return held.index not in election.log.unknown
     return not held.is_same_entry(there)
 
 
-def _incomplete(commit: _Commit, election: _Election, settled: str) -> Anomaly:
+def _explain_incomplete(commit: _Commit, election: _Election, settled: str) -> Anomaly:
     index, leader = commit.held.index, election.note.node
     there = election.log.known.get(index)
     has = f"has {to_json(there.command)} of term {there.term}" if there else "has nothing"

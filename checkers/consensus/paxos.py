@@ -33,11 +33,11 @@ def ballot_of(note: Note) -> Ballot:
     raise malformed_note(note, "ballot", "is not a [number, node] pair", hint)
 
 
-def called(ballot: Ballot) -> str:
+def format_ballot(ballot: Ballot) -> str:
     return f"({ballot[0]}, {ballot[1]})" if ballot[1] else f"({ballot[0]})"
 
 
-class _Bound(NamedTuple):
+class _Promise(NamedTuple):
     ballot: Ballot
     note: Note
 
@@ -53,14 +53,14 @@ class PromisesKept(SafetyProperty):
     looks_at = ("promised", "accepted")
 
     def _begin(self) -> None:
-        self._bounds: dict[str, dict[int | None, _Bound]] = {}
+        self._bounds: dict[str, dict[int | None, _Promise]] = {}
         self._accepted: set[tuple[str, int, Ballot]] = set()
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind not in {"promised", "accepted", "restored"}:
             return None
         ballot, bounds = ballot_of(note), self._bounds.setdefault(note.node, {})
-        if note.kind == "accepted" and self._is_told_again(note, ballot):
+        if note.kind == "accepted" and self._is_repeated(note, ballot):
             return None
         slot = _slot_of(note)
         binding = [
@@ -71,12 +71,12 @@ class PromisesKept(SafetyProperty):
         bound = max(binding, key=lambda each: each.ballot, default=None)
         self.judged += bound is not None
         if bound is not None and ballot < bound.ballot:
-            return _broken(bound, ballot, note)
+            return _explain_broken_promise(bound, ballot, note)
         if note.kind != "accepted":
-            bounds[slot] = _Bound(ballot, note)
+            bounds[slot] = _Promise(ballot, note)
         return None
 
-    def _is_told_again(self, note: Note, ballot: Ballot) -> bool:
+    def _is_repeated(self, note: Note, ballot: Ballot) -> bool:
         place = (note.node, number(note, "slot"), ballot)
         is_known = place in self._accepted
         self._accepted.add(place)
@@ -89,13 +89,13 @@ def _slot_of(note: Note) -> int | None:
     return None if is_of_all else number(note, "slot")
 
 
-def _broken(bound: _Bound, ballot: Ballot, note: Note) -> Anomaly:
+def _explain_broken_promise(bound: _Promise, ballot: Ballot, note: Note) -> Anomaly:
     did, kind = {
         "promised": ("promises", "promise-went-back"),
         "accepted": ("accepts at", "accepted-below-promise"),
         "restored": ("restarts with a promise of", "promise-lost"),
     }[note.kind]
-    headline = f"{note.node} {did} {called(ballot)} after promising {called(bound.ballot)}:"
+    headline = f"{note.node} {did} {format_ballot(ballot)} after promising {format_ballot(bound.ballot)}:"
     return tell(kind, headline, bound.note, note, because="An acceptor must ignore ballots below its promise.")
 
 
@@ -103,7 +103,7 @@ _Votes: TypeAlias = dict[Ballot, dict[Any, dict[str, Note]]]
 """The acceptances in one slot, indexed by ballot, value and node."""
 
 
-class _Cluster(SafetyProperty):
+class _AcceptanceCounter(SafetyProperty):
     """Base class of the checkers that count acceptances."""
 
     def _begin(self) -> None:
@@ -126,7 +126,7 @@ class _Cluster(SafetyProperty):
         return 2 * len(tuple(voters)) > self._size
 
 
-class OneValuePerBallot(_Cluster):
+class OneValuePerBallot(_AcceptanceCounter):
     """Checks that only one value is accepted per slot and ballot (B1: a ballot has one proposer, which proposes once)."""
 
     name = "one-value-per-ballot"
@@ -141,11 +141,11 @@ class OneValuePerBallot(_Cluster):
         if len(values) == 1:
             return None
         first = next(iter(values[0].values()))
-        headline = f"In slot {number(note, 'slot')}, two values are accepted at ballot {called(ballot)}:"
+        headline = f"In slot {number(note, 'slot')}, two values are accepted at ballot {format_ballot(ballot)}:"
         return tell("two-values", headline, first, note, because="Only one value may be accepted at a ballot.")
 
 
-class ChosenByQuorum(_Cluster):
+class ChosenByQuorum(_AcceptanceCounter):
     """Checks that each decided value was accepted by a majority at one ballot."""
 
     name = "chosen-by-quorum"
@@ -181,7 +181,7 @@ class _Chosen(NamedTuple):
     notes: tuple[Note, ...]
 
 
-class ChosenStays(_Cluster):
+class ChosenStays(_AcceptanceCounter):
     """Checks that once a value is chosen in a slot, every higher ballot accepts that value (P2, P2a).
 
     The order of events does not matter: an acceptance at a higher ballot also forbids choosing another value at a lower
@@ -205,27 +205,27 @@ class ChosenStays(_Cluster):
         if chosen is not None:
             self.judged += 1
         if chosen is not None and ballot > chosen.ballot and value != chosen.value:
-            return _overruled(slot, chosen, ballot, note)
+            return _explain_overruled(slot, chosen, ballot, note)
         if self._is_majority(alike) and (chosen is None or ballot < chosen.ballot):
             self.judged += 1
             self._chosen[slot] = _Chosen(ballot, value, tuple(alike.values()))
-            return self._look_above(slot, self._chosen[slot])
+            return self._check_higher_ballots(slot, self._chosen[slot])
         return None
 
-    def _look_above(self, slot: int, chosen: _Chosen) -> Anomaly | None:
+    def _check_higher_ballots(self, slot: int, chosen: _Chosen) -> Anomaly | None:
         """Check the acceptances at higher ballots that were made before this value was chosen."""
         for ballot, values in self._votes[slot].items():
             other = next((voters for value, voters in values.items() if value != chosen.value), None)
             if ballot > chosen.ballot and other is not None:
-                return _overruled(slot, chosen, ballot, next(iter(other.values())))
+                return _explain_overruled(slot, chosen, ballot, next(iter(other.values())))
         return None
 
 
-def _overruled(slot: int, chosen: _Chosen, ballot: Ballot, note: Note) -> Anomaly:
+def _explain_overruled(slot: int, chosen: _Chosen, ballot: Ballot, note: Note) -> Anomaly:
     value = to_json(chosen.notes[0].fact("value"))
     headline = (
-        f"In slot {slot}, a majority accepts {value} at ballot {called(chosen.ballot)}, and {note.node} accepts "
-        f"{to_json(note.fact('value'))} at the higher ballot {called(ballot)}:"
+        f"In slot {slot}, a majority accepts {value} at ballot {format_ballot(chosen.ballot)}, and {note.node} accepts "
+        f"{to_json(note.fact('value'))} at the higher ballot {format_ballot(ballot)}:"
     )
     rule = "Once a value is chosen, every higher ballot must have that value."
     return tell("chosen-overruled", headline, *chosen.notes, note, because=rule)

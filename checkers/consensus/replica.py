@@ -8,9 +8,9 @@ from typing import Final
 from ...histories.trace import Note
 from ...histories.values import Value
 from ..runs.notes import number
-from .log_state import UNCHANGED, Configurations, HeldEntry, KnownLog, LogChange, LogPrefix, Prefixes, is_same
+from .log_state import UNCHANGED, Configurations, KnownLog, LogChange, LogEntry, LogPrefix, Prefixes, is_same
 
-NOTHING: Final = range(0)
+EMPTY_RANGE: Final = range(0)
 
 
 class NotedReplica:
@@ -28,10 +28,10 @@ class NotedReplica:
 
     def __init__(self, prefixes: Prefixes) -> None:
         self._prefixes = prefixes
-        self._held: list[HeldEntry] = []
+        self._held: list[LogEntry] = []
         self._indices: list[int] = []
-        self.log: dict[int, HeldEntry] = {}
-        self.unknown = NOTHING
+        self.log: dict[int, LogEntry] = {}
+        self.unknown = EMPTY_RANGE
         self.snapshot_index = 0
         self.is_silent = False
         self.term: int | None = None
@@ -52,7 +52,7 @@ class NotedReplica:
             return held.term == term
         return index in self.unknown or (self.is_silent and index > self.last_index)
 
-    def at_present(self) -> KnownLog:
+    def current_log(self) -> KnownLog:
         """Return a copy of the current log."""
         return KnownLog(dict(self.log), self.unknown, self.last_index + 1 if self.is_silent else None)
 
@@ -81,7 +81,7 @@ class NotedReplica:
         self.unknown = range(self.unknown.start, max(self.unknown.start, min(self.unknown.stop, first)))
         lost = self._take(first)
         self._committed, self.snapshot_index = min(self._committed, first - 1), min(self.snapshot_index, first - 1)
-        self.configurations.unsettle(first)
+        self.configurations.truncate(first)
         return LogChange(lost=tuple(lost), lost_from=first) if lost or had >= first else UNCHANGED
 
     def commit(self, last: int) -> LogChange:
@@ -90,12 +90,12 @@ class NotedReplica:
             return UNCHANGED
         begin, end = bisect_right(self._indices, self._committed), bisect_right(self._indices, last)
         self._committed = last
-        self.configurations.settle(last)
+        self.configurations.commit(last)
         return LogChange((), (), None, tuple(self._held[begin:end]), self.term) if begin < end else UNCHANGED
 
     def compact(self, index: int) -> LogChange:
         """Record a snapshot up to `index`. Entries in that range that were never noted exist but are unknown."""
-        self._stand_up_to(index)
+        self._extend_snapshot(index)
         self._fill(index)
         return UNCHANGED
 
@@ -106,7 +106,7 @@ class NotedReplica:
         """
         index, term = number(note, "index"), number(note, "term")
         there, had, was_unknown = self.log.get(index), self.last_index, index in self.unknown
-        self._stand_up_to(index)
+        self._extend_snapshot(index)
         if there is not None and there.term == term:
             return UNCHANGED
         lost = self._replace(index, self._prefixes.of(index, term), note)
@@ -132,10 +132,10 @@ class NotedReplica:
             self.unknown = range(min(first, self.unknown.start) if self.unknown else first, last + 1)
         self._fill(last)
         self.snapshot_index = snapshot_index
-        self.configurations.settle(snapshot_index)
+        self.configurations.commit(snapshot_index)
         return change
 
-    def enter(self, term: int) -> None:
+    def enter_term(self, term: int) -> None:
         """Set the current term. If the term decreases, the commit index is reset so that commits are reported again."""
         if self.term is not None and term < self.term:
             self._committed = 0
@@ -144,9 +144,9 @@ class NotedReplica:
         self.term = term
 
     def lead(self, note: Note) -> LogChange:
-        self.enter(number(note, "term"))
+        self.enter_term(number(note, "term"))
         self.leads = note
-        return LogChange(elected=self.at_present())
+        return LogChange(elected=self.current_log())
 
     def start(self) -> None:
         """Reset the volatile state, and keep the disk."""
@@ -154,9 +154,9 @@ class NotedReplica:
 
     # --- log storage
 
-    def _stand_up_to(self, index: int) -> None:
+    def _extend_snapshot(self, index: int) -> None:
         self.snapshot_index = max(self.snapshot_index, index)
-        self.configurations.settle(index)
+        self.configurations.commit(index)
 
     def _fill(self, last: int) -> None:
         """Extend the log with unknown entries up to index `last`."""
@@ -164,22 +164,22 @@ class NotedReplica:
         if had < last:
             self.unknown = range(self.unknown.start if self.unknown else had + 1, last + 1)
 
-    def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[HeldEntry]:
+    def _replace(self, last: int, prefix: LogPrefix | None, note: Note) -> list[LogEntry]:
         """Replace the log with `prefix` (or, if None, with unknown entries up to `last`), and return the lost entries.
 
         The old entry at `last` is always lost, because the new one has a different term.
         """
         fresh: list[LogPrefix] = []
-        self.unknown = NOTHING if prefix else range(1, last + 1)
+        self.unknown = EMPTY_RANGE if prefix else range(1, last + 1)
         while prefix is not None and not ((held := self.log.get(prefix.index)) and held.prefix is prefix):
             fresh.append(prefix)
             prefix = prefix.below
         taken = self._take(prefix.index + 1 if prefix else 1)
         for each in reversed(fresh):
-            self._hold(HeldEntry(each.index, each.term, each.command, note, each))
+            self._hold(LogEntry(each.index, each.term, each.command, note, each))
         return [held for held in taken if held.index == last or not self.may_hold(held.index, held.term)]
 
-    def _take(self, first: int) -> list[HeldEntry]:
+    def _take(self, first: int) -> list[LogEntry]:
         if not self._held or self._indices[-1] < first:
             return []
         at = bisect_left(self._indices, first)
@@ -189,10 +189,10 @@ class NotedReplica:
             del self.log[held.index]
         return taken
 
-    def _put(self, index: int, term: int, command: Value, note: Note) -> HeldEntry:
-        return self._hold(HeldEntry(index, term, command, note, self._prefix(index, term, command)))
+    def _put(self, index: int, term: int, command: Value, note: Note) -> LogEntry:
+        return self._hold(LogEntry(index, term, command, note, self._prefix(index, term, command)))
 
-    def _hold(self, held: HeldEntry) -> HeldEntry:
+    def _hold(self, held: LogEntry) -> LogEntry:
         self._held.append(held)
         self._indices.append(held.index)
         self.log[held.index] = held

@@ -39,7 +39,7 @@ class Replicas:
     def __init__(self, nodes: Sequence[str] = ()) -> None:
         self._prefixes = Prefixes()
         self._replicas: dict[str, NotedReplica] = {}
-        self._founders = Members(0, tuple(nodes)) if nodes else None
+        self._initial_members = Members(0, tuple(nodes)) if nodes else None
         self._settled: Members | None = None
 
     def __getitem__(self, node: str) -> NotedReplica:
@@ -50,21 +50,21 @@ class Replicas:
 
     def in_force(self, node: str) -> Sequence[Members]:
         """Return a node's configurations, from the last one known to be committed to the current one."""
-        founders = self._founders or Members(0, tuple(self._replicas))
+        founders = self._initial_members or Members(0, tuple(self._replicas))
         return self[node].configurations.in_force() or (founders,)
 
     def observe(self, note: Note) -> LogChange:
         """Process a note, and return its effect on the node's log."""
-        change = self._take_in(note)
-        if change.lost_from is not None or note.kind in SETTLING:
+        change = self._apply(note)
+        if change.lost_from is not None or note.kind in COMMIT_NOTES:
             change = self._with_all_logs(note, change)
-        if note.kind in COUNTED:
+        if note.kind in QUORUM_NOTES:
             change = self._with_quorum(note, change)
         return change
 
-    def _take_in(self, note: Note) -> LogChange:
+    def _apply(self, note: Note) -> LogChange:
         replica = self._replicas.get(note.node) or self[note.node]
-        handler = CHANGES.get(note.kind)
+        handler = HANDLERS.get(note.kind)
         if not replica.is_silent and handler is not None:
             return handler(replica, note)
         if note.kind in LIFECYCLE:
@@ -72,19 +72,19 @@ class Replicas:
             replica.start()
         if not replica.is_silent or note.kind in LIFECYCLE or note.kind in TRANSPORT:
             return UNCHANGED
-        settled = _settle(replica, note)
+        settled = _recover(replica, note)
         change = UNCHANGED if handler is None else handler(replica, note)
         return replace(change, lost=settled.lost, lost_from=settled.lost_from)
 
     def _with_all_logs(self, note: Note, change: LogChange) -> LogChange:
-        settled = self[note.node].configurations.settled
+        settled = self[note.node].configurations.last_committed
         if settled is not None and (self._settled is None or settled.index > self._settled.index):
             self._settled = settled
         else:
             settled = None
         if settled is None and change.lost_from is None:
             return change
-        all_logs = {node: replica.at_present() for node, replica in self._replicas.items()}
+        all_logs = {node: replica.current_log() for node, replica in self._replicas.items()}
         return replace(change, all_logs=all_logs, settled=settled)
 
     def _with_quorum(self, note: Note, change: LogChange) -> LogChange:
@@ -103,14 +103,14 @@ class Replicas:
         return replace(change, quorum=Quorum(holders, self.in_force(note.node), held, replica.leads))
 
 
-COUNTED: Final = frozenset({"acknowledged", "committed"})
+QUORUM_NOTES: Final = frozenset({"acknowledged", "committed"})
 """The kinds of note that require a majority to hold an entry."""
 
-SETTLING: Final = frozenset({"committed", "compacted", "installed", "restored", "configured"})
+COMMIT_NOTES: Final = frozenset({"committed", "compacted", "installed", "restored", "configured"})
 """The kinds of note that can show a configuration to be committed."""
 
 
-def _settle(replica: NotedReplica, note: Note) -> LogChange:
+def _recover(replica: NotedReplica, note: Note) -> LogChange:
     """Process a node's first note after a crash, which shows what survived on its disk."""
     replica.is_silent = False
     is_restored = note.kind == "restored"
@@ -119,21 +119,21 @@ def _settle(replica: NotedReplica, note: Note) -> LogChange:
 
 
 def _term(replica: NotedReplica, note: Note) -> LogChange:
-    replica.enter(number(note, "term"))
+    replica.enter_term(number(note, "term"))
     return UNCHANGED
 
 
 def _restored(replica: NotedReplica, note: Note) -> LogChange:
-    replica.enter(number(note, "term"))
+    replica.enter_term(number(note, "term"))
     return replica.restore(number(note, "last_index"), number(note, "snapshot_index"))
 
 
 def _configured(replica: NotedReplica, note: Note) -> LogChange:
-    replica.configurations.go_by(note)
+    replica.configurations.configure(note)
     return UNCHANGED
 
 
-CHANGES: Final[Mapping[str, Callable[[NotedReplica, Note], LogChange]]] = {
+HANDLERS: Final[Mapping[str, Callable[[NotedReplica, Note], LogChange]]] = {
     "term": _term,
     "voted": _term,
     "leads": NotedReplica.lead,
@@ -148,7 +148,7 @@ CHANGES: Final[Mapping[str, Callable[[NotedReplica, Note], LogChange]]] = {
 """The handler for each kind of note."""
 
 
-class _Latest:
+class _ChangeCache:
     """A one-entry cache of a trace's log changes, which suffices because checkers run one after another."""
 
     def __init__(self) -> None:
@@ -164,7 +164,7 @@ class _Latest:
         return changes
 
 
-changes_of = _Latest()
+changes_of = _ChangeCache()
 
 
 class LogProperty(SafetyProperty):

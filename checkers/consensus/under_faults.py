@@ -18,7 +18,7 @@ from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .paxos import Ballot, ballot_of
 
 METHOD: Final = "timing during the fault phase"
-QUOTED_MAX: Final = 6
+QUOTED_NOTES_MAX: Final = 6
 """Maximum number of notes that an explanation quotes."""
 
 
@@ -67,18 +67,18 @@ class LedThroughCuts:
         if not found:
             reason = "nothing to check: no partition lasted long enough and left a majority connected"
             return Undecided(reason, checker=self.name)
-        tenures = list(_reigns(evidence.trace, timeline.ended_ns))
+        tenures = list(_tenures(evidence.trace, timeline.ended_ns))
         for cut, majority in found:
             in_touch = [tenure for tenure in tenures if cut.is_in_touch(tenure.leads.node, nodes)]
             longest = max((tenure.within(cut) for tenure in in_touch), default=0)
             if longest <= self.few * timeout_ns:
-                anomaly = _unstable(cut, majority, max(longest, 0), timeout_ns, evidence.trace)
+                anomaly = _explain_unstable(cut, majority, max(longest, 0), timeout_ns, evidence.trace)
                 return Refuted(anomaly, checker=self.name, method=METHOD, evidence={"timeout_ns": timeout_ns})
         stats = {"partitions": len(found), "timeout_ns": timeout_ns}
         return Upheld(checker=self.name, method=METHOD, evidence=stats)
 
 
-def _reigns(trace: Trace, ended_ns: int) -> Iterator[Tenure]:
+def _tenures(trace: Trace, ended_ns: int) -> Iterator[Tenure]:
     leads: Note | None = None
     for note in trace:
         if leads is not None and _ends(note, leads):
@@ -99,21 +99,23 @@ def _ends(note: Note, leads: Note) -> bool:
     return note.kind in LIFECYCLE or (note.kind in {"term", "voted"} and number(note, "term") > number(leads, "term"))
 
 
-def _unstable(cut: Partition, majority: Iterable[str], longest_ns: int, timeout_ns: int, trace: Trace) -> Anomaly:
+def _explain_unstable(
+    cut: Partition, majority: Iterable[str], longest_ns: int, timeout_ns: int, trace: Trace
+) -> Anomaly:
     elections = [note for note in trace.of_kind("leads") if cut.begin_ns <= note.time <= cut.end_ns]
     hit = ", ".join(f"{sender}>{receiver}" for sender, receiver in sorted(cut.links))
     lines = (
         f"From {milliseconds(cut.begin_ns)} to {milliseconds(cut.end_ns)} partitions cut these links: {hit}.",
         f"{', '.join(majority)} are a majority, and the links between them are intact.",
         f"Elections in that time, {len(elections)} in all:",
-        *map(quote, elections[:QUOTED_MAX]),
+        *map(quote, elections[:QUOTED_NOTES_MAX]),
         f"No node that can reach a majority leads for longer than {milliseconds(longest_ns)} in that time.",
         f"An election timeout is {milliseconds(timeout_ns)}.",
     )
-    return Anomaly("no-stable-leader", lines, facts=tuple(elections[:QUOTED_MAX]))
+    return Anomaly("no-stable-leader", lines, facts=tuple(elections[:QUOTED_NOTES_MAX]))
 
 
-LOSING: Final = frozenset({"loss", "partition", "queue", "bandwidth"})
+LOSSY_FAULTS: Final = frozenset({"loss", "partition", "queue", "bandwidth"})
 """Faults that can drop a message or delay it until the fault ends."""
 
 
@@ -143,7 +145,7 @@ class DecidesInStorm:
             return Undecided(
                 "nothing to check: no client requested a decision long enough before the heal", checker=self.name
             )
-        losing = sorted({fault.kind for fault in timeline.faults} & LOSING)
+        losing = sorted({fault.kind for fault in timeline.faults} & LOSSY_FAULTS)
         if losing:
             return Undecided(f"nothing to check: messages may be lost to {', '.join(losing)}", checker=self.name)
         if timeline.most_down(end_ns) > 1:
@@ -156,19 +158,19 @@ class DecidesInStorm:
         if decided:
             stats = {"decisions": len(decided)}
             return Upheld(checker=self.name, method=METHOD, evidence=stats)
-        anomaly = _undecided(begin_ns, end_ns, evidence.trace)
+        anomaly = _explain_no_decision(begin_ns, end_ns, evidence.trace)
         return Refuted(anomaly, checker=self.name, method=METHOD, evidence={"lasted_ns": end_ns - begin_ns})
 
 
-def _undecided(begin_ns: int, end_ns: int, trace: Trace) -> Anomaly:
+def _explain_no_decision(begin_ns: int, end_ns: int, trace: Trace) -> Anomaly:
     attempts = [note for note in trace.of_kind("voted", "leads") if begin_ns <= note.time <= end_ns]
     lines = (
         f"From {milliseconds(begin_ns)} to {milliseconds(end_ns)} a decision is requested, but none is made.",
         "No message is lost meanwhile, and at most one node is down at a time.",
         f"Votes and elections meanwhile, {len(attempts)} in all:",
-        *map(quote, attempts[:QUOTED_MAX]),
+        *map(quote, attempts[:QUOTED_NOTES_MAX]),
     )
-    return Anomaly("no-decision", lines, facts=tuple(attempts[:QUOTED_MAX]))
+    return Anomaly("no-decision", lines, facts=tuple(attempts[:QUOTED_NOTES_MAX]))
 
 
 ROUNDS_MIN: Final = 10
@@ -202,10 +204,10 @@ class DecidesAmongRivals:
         rivals = {node: ballots for node, ballots in begun.items() if len(ballots) >= ROUNDS_MIN}
         if len(rivals) < 2:
             return Undecided(f"no two nodes started {ROUNDS_MIN} ballots", checker=self.name, evidence=stats)
-        return Refuted(_duel(rivals, trace), checker=self.name, evidence=stats)
+        return Refuted(_explain_duel(rivals, trace), checker=self.name, evidence=stats)
 
 
-def _duel(rivals: dict[str, dict[Ballot, Note]], trace: Trace) -> Anomaly:
+def _explain_duel(rivals: dict[str, dict[Ballot, Note]], trace: Trace) -> Anomaly:
     lasts = sorted((list(ballots.values())[-1] for ballots in rivals.values()), key=lambda note: note.time)
     firsts = sorted((next(iter(ballots.values())) for ballots in rivals.values()), key=lambda note: note.time)
     counts = " and ".join(f"{node} {len(ballots)}" for node, ballots in rivals.items())

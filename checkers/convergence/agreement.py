@@ -19,25 +19,25 @@ from ...histories.event import Kind, Operation
 from ...histories.values import identity, to_json
 from ..grouping import element_of
 from ..verdict import Anomaly, Objection
-from .collection import Readout, Record, place_of, some
-from .judging import OfCollections
+from .base import CollectionChecker
+from .collection import CollectionHistory, Readout, replica_of, some
 
 
-class Convergent(OfCollections):
+class Convergent(CollectionChecker):
     """Checks that all final reads of a collection return the same multiset. O(total size of the reads)."""
 
     name = "convergent"
     subjects = 2
 
-    def look(self, record: Record) -> Objection:
-        reason = record.restless()
+    def find_violation(self, record: CollectionHistory) -> Objection:
+        reason = record.why_not_quiescent()
         if reason:
             return reason
         pairs = [pair for reads in record.finals.values() for pair in pairwise(reads)]
         for one, other in pairs:
-            if not one.shows_the_same(other):
+            if not one.has_same_elements(other):
                 return self._differ(one, other)
-        return record.unread() or (None if pairs else "no collection has two final reads to compare")
+        return record.why_final_state_unknown() or (None if pairs else "no collection has two final reads to compare")
 
     @staticmethod
     def _differ(one: Readout, other: Readout) -> Anomaly:
@@ -62,7 +62,7 @@ class Convergent(OfCollections):
         )
 
 
-class Owed(NamedTuple):
+class RequiredUpdate(NamedTuple):
     """An acknowledged update that every final read of its collection must reflect.
 
     `because` holds the updates of the same element that it covers, and any read that proves this.
@@ -73,18 +73,18 @@ class Owed(NamedTuple):
     because: tuple[Operation, ...] = ()
 
 
-class Lossless(OfCollections):
+class Lossless(CollectionChecker):
     """Checks that every final read reflects every acknowledged update. O(updates + total size of the reads)."""
 
     name = "lossless"
 
-    def look(self, record: Record) -> Objection:
-        reason = record.restless()
+    def find_violation(self, record: CollectionHistory) -> Objection:
+        reason = record.why_not_quiescent()
         if reason:
             return reason
         if not record.final_reads:
             return "no final read succeeded"
-        for required in owed_updates(record):
+        for required in required_updates(record):
             update, finals = required.update, record.finals.get(identity(required.update.key), [])
             if not finals:
                 return f"no final read covers the collection of {update}"
@@ -94,10 +94,10 @@ class Lossless(OfCollections):
                 return self._lost(
                     required, without, [read for read in finals if (element in read.shown) is required.is_add]
                 )
-        return record.unread() or None
+        return record.why_final_state_unknown() or None
 
     @staticmethod
-    def _lost(required: Owed, without: Readout, others: Sequence[Readout]) -> Anomaly:
+    def _lost(required: RequiredUpdate, without: Readout, others: Sequence[Readout]) -> Anomaly:
         update, element = required.update, to_json(required.update.argument)
         does, does_not = ("does", "does not contain") if required.is_add else ("does not", "contains")
         summary = f"No final read contains {element}" if required.is_add else f"Every final read contains {element}"
@@ -113,33 +113,33 @@ class Lossless(OfCollections):
         )
 
 
-def owed_updates(record: Record) -> Iterator[Owed]:
+def required_updates(record: CollectionHistory) -> Iterator[RequiredUpdate]:
     """Yield the acknowledged updates that every final read of their collection must reflect."""
     initial = {identity(element) for element in record.initial}
     for add in record.adds:
         removals = record.removals.get(element_of(add), [])
         if add.outcome is Kind.OK and all(_covers(add, remove) for remove in removals):
-            yield Owed(add, True, tuple(removals))
+            yield RequiredUpdate(add, True, tuple(removals))
     shown_by = _readers(record) if record.removes else {}
     for remove in record.removes:
         key, element = element_of(remove)
         adds = record.attempts.get((key, element), [])
         if remove.outcome is not Kind.OK or not (adds or element in initial):
             continue
-        seen = shown_by.get((key, place_of(remove), element))
+        seen = shown_by.get((key, replica_of(remove), element))
         if all(_covers(remove, add) for add in adds):
-            yield Owed(remove, False, tuple(adds))
+            yield RequiredUpdate(remove, False, tuple(adds))
         elif len(adds) == 1 and element not in initial and seen is not None and seen.precedes(remove):
-            yield Owed(remove, False, (adds[0], seen))
+            yield RequiredUpdate(remove, False, (adds[0], seen))
 
 
-def _readers(record: Record) -> dict[tuple[Hashable, Hashable, Hashable], Operation]:
+def _readers(record: CollectionHistory) -> dict[tuple[Hashable, Hashable, Hashable], Operation]:
     """Return the first read to complete that returned each removed element, by (collection, replica, element)."""
     removed: dict[Hashable, set[Hashable]] = {}
     for key, element in record.removals:
         removed.setdefault(key, set()).add(element)
     found: dict[tuple[Hashable, Hashable, Hashable], Operation] = {}
-    for key, place, reads in record.by_place():
+    for key, place, reads in record.by_replica():
         for read in reads:
             for element in removed.get(key, set()) & read.shown:
                 found.setdefault((key, place, element), read.operation)
@@ -148,10 +148,10 @@ def _readers(record: Record) -> dict[tuple[Hashable, Hashable, Hashable], Operat
 
 def _covers(later: Operation, earlier: Operation) -> bool:
     """Return whether `later` must have observed `earlier` under any replication semantics."""
-    return earlier.outcome is Kind.OK and earlier.precedes(later) and place_of(earlier) == place_of(later)
+    return earlier.outcome is Kind.OK and earlier.precedes(later) and replica_of(earlier) == replica_of(later)
 
 
-def contested(record: Record) -> int:
+def count_contested(record: CollectionHistory) -> int:
     """Count the added and removed elements that replicas may keep or drop, as long as they agree."""
-    required = {element_of(each.update) for each in owed_updates(record)}
+    required = {element_of(each.update) for each in required_updates(record)}
     return sum(element in record.removals and element not in required for element in record.attempts)

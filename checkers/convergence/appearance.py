@@ -13,17 +13,17 @@ from ...histories.event import Kind, Operation
 from ...histories.values import Value, identity, to_json
 from ..grouping import element_of, grouped
 from ..verdict import Anomaly, Objection
-from .collection import Readout, Record, often, place_of
-from .judging import OfCollections
+from .base import CollectionChecker
+from .collection import CollectionHistory, Readout, format_count, replica_of
 
 
-class PhantomFree(OfCollections):
+class PhantomFree(CollectionChecker):
     """Checks that every element read has an add that did not fail and was invoked before the read completed."""
 
     name = "phantom-free"
     subjects = 2
 
-    def look(self, record: Record) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> Objection:
         initial = frozenset(identity(element) for element in record.initial)
         explained: dict[Hashable, set[Hashable]] = {}
         for read in sorted(record.reads, key=lambda each: each.operation.ended or 0):
@@ -33,7 +33,7 @@ class PhantomFree(OfCollections):
             for value, element in zip(read.elements, read.identities, strict=True):
                 if element not in known:
                     tried = record.attempts.get((read.key, element), ())
-                    if not begun(tried, read):
+                    if not invoked_before(tried, read):
                         return self._phantom(read, value, tried)
                     known.add(element)
         return None
@@ -51,19 +51,19 @@ class PhantomFree(OfCollections):
         )
 
 
-class DuplicateFree(OfCollections):
+class DuplicateFree(CollectionChecker):
     """Checks that no read returns an element more often than it was added. Failed adds do not count."""
 
     name = "duplicate-free"
     subjects = 2
 
-    def look(self, record: Record) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> Objection:
         initial = [identity(element) for element in record.initial]
         for read in record.reads:
             if len(read.shown) == len(read.elements):
                 continue
             for element, shown in read.counts.items():
-                tried = begun(record.attempts.get((read.key, element), ()), read) if shown > 1 else []
+                tried = invoked_before(record.attempts.get((read.key, element), ()), read) if shown > 1 else []
                 if shown > max(1, len(tried) + initial.count(element)):
                     return self._duplicate(read, element, shown, tried)
         return None
@@ -73,22 +73,22 @@ class DuplicateFree(OfCollections):
         return Anomaly(
             kind="duplicate",
             story=(
-                f"{to_json(read.value_of(element))} was added {often(len(tried))} before the read completed"
+                f"{to_json(read.value_of(element))} was added {format_count(len(tried))} before the read completed"
                 + "".join(f": {add}" for add in tried[:1]),
-                f"{read.sentence()} contains it {often(shown)}",
+                f"{read.sentence()} contains it {format_count(shown)}",
             ),
             operations=(read.operation, *tried),
         )
 
 
-def begun(updates: Sequence[Operation], read: Readout) -> list[Operation]:
+def invoked_before(updates: Sequence[Operation], read: Readout) -> list[Operation]:
     """Return the updates that were invoked before the read completed."""
     ended = read.operation.ended
     return [update for update in updates if ended is not None and update.began < ended]
 
 
 @dataclass(frozen=True, kw_only=True)
-class Retained(OfCollections):
+class Retained(CollectionChecker):
     """Checks that an element acknowledged by a replica, and never removed, is in every later read at that replica.
 
     If operations name no node, each session counts as a replica. O(adds times reads per replica).
@@ -102,11 +102,11 @@ class Retained(OfCollections):
     name: ClassVar[str] = "retained"
     subjects: ClassVar[int] = 2
 
-    def look(self, record: Record) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> Objection:
         retained = (add for add in record.adds if add.outcome is Kind.OK and element_of(add) not in record.removals)
-        added = grouped(retained, lambda add: (identity(add.key), place_of(add)))
+        added = grouped(retained, lambda add: (identity(add.key), replica_of(add)))
         checked = 0
-        for key, place, reads in record.by_place():
+        for key, place, reads in record.by_replica():
             for add in added.get((key, place), ()):
                 for read in reads:
                     if add.precedes(read.operation) and (not self.own or add.session == read.operation.session):

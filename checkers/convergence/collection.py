@@ -21,7 +21,7 @@ from ..grouping import element_of, grouped
 from .quiescence import Quiescence
 
 
-def place_of(operation: Operation) -> Hashable:
+def replica_of(operation: Operation) -> Hashable:
     """Return the replica of an operation: its node, or its session if no node is named."""
     return operation.node if operation.node is not None else (operation.session,)
 
@@ -53,7 +53,7 @@ class Readout:
         """The multiplicity of each returned element."""
         return Counter(self.identities)
 
-    def shows_the_same(self, other: Readout) -> bool:
+    def has_same_elements(self, other: Readout) -> bool:
         """Return whether both reads returned the same multiset."""
         if self.elements is other.elements:
             return True
@@ -75,7 +75,7 @@ class Readout:
         return text[0].upper() + text[1:]
 
 
-class Record:
+class CollectionHistory:
     """The updates, reads and declared phases of a collection history."""
 
     def __init__(self, history: History, *, adds: Collection[str], removes: Collection[str], read: str) -> None:
@@ -83,8 +83,8 @@ class Record:
         self._quiescence = Quiescence(history)
         self.adds = [operation for operation in history.operations if operation.action in adds]
         self.removes = [operation for operation in history.operations if operation.action in removes]
-        self._asked = [operation for operation in history.operations if operation.action == read]
-        self.reads = _answered(self._asked, history)
+        self._read_operations = [operation for operation in history.operations if operation.action == read]
+        self.reads = _successful_reads(self._read_operations, history)
         self.final_reads = [each for each in self.reads if self._quiescence.is_final(each.operation)]
 
     @property
@@ -112,24 +112,24 @@ class Record:
         """The final reads of each collection."""
         return grouped(self.final_reads, lambda read: read.key)
 
-    def by_place(self) -> Iterator[tuple[Hashable, Hashable, list[Readout]]]:
+    def by_replica(self) -> Iterator[tuple[Hashable, Hashable, list[Readout]]]:
         """Yield (collection, replica, reads), with the reads in completion order."""
         in_order = sorted(self.reads, key=lambda read: read.operation.ended or 0)
-        for (key, place), reads in grouped(in_order, lambda read: (read.key, place_of(read.operation))).items():
+        for (key, place), reads in grouped(in_order, lambda read: (read.key, replica_of(read.operation))).items():
             yield key, place, reads
 
     # --- quiescence
 
-    def restless(self) -> str:
+    def why_not_quiescent(self) -> str:
         """Return why the system was not quiescent during the final reads, or "" if it was."""
         return self._quiescence.restless((*self.adds, *self.removes))
 
-    def unread(self) -> str:
+    def why_final_state_unknown(self) -> str:
         """Return why some replica's final state is unknown, or "" if all are known."""
-        return self._quiescence.unread(self._asked, (*self.adds, *self.removes))
+        return self._quiescence.unread(self._read_operations, (*self.adds, *self.removes))
 
 
-def _answered(asked: Sequence[Operation], history: History) -> list[Readout]:
+def _successful_reads(asked: Sequence[Operation], history: History) -> list[Readout]:
     """Return the successful reads. Reads with equal results share their derived sets."""
     found: list[Readout] = []
     alike: dict[int, Readout] = {}  # keyed by id(), because a history interns equal values
@@ -172,6 +172,6 @@ def some(elements: Sequence[Value]) -> str:
     return ", ".join(to_json(element) for element in different[:3]) + more
 
 
-def often(count: int) -> str:
+def format_count(count: int) -> str:
     """Format a count as "never", "once", "twice" or "3 times"."""
     return {0: "never", 1: "once", 2: "twice"}.get(count, f"{count} times")

@@ -16,17 +16,17 @@ from ...histories.event import MISSING, Kind
 from ...histories.history import History
 from ...histories.values import PLAIN, Value, identities
 from ..reads_from.traced import NEVER
+from .latency import Latencies
 from .quiescence import Quiescence
-from .times import Times
 
 Numbers: TypeAlias = npt.NDArray[np.int64]
 
 _OK, _FAIL, _INFO = CODES[Kind.OK], CODES[Kind.FAIL], CODES[Kind.INFO]
-_NO_TIMES: Final = Times(inapplicable="some events have no timestamp, or no read followed an add")
+_NO_TIMES: Final = Latencies(inapplicable="some events have no timestamp, or no read followed an add")
 
 
 @dataclass(frozen=True, eq=False)
-class Converged:
+class ConvergenceResult:
     """The result for a history whose final reads contain every acknowledged add, and whose reads contain only adds.
 
     Attributes:
@@ -37,10 +37,10 @@ class Converged:
 
     counts: Mapping[str, int]
     shown: Mapping[Hashable, tuple[Value, ...]]
-    times: Times
+    times: Latencies
 
 
-def converged(history: History, *, adds: Collection[str], read: str) -> Converged | None:
+def check_converged(history: History, *, adds: Collection[str], read: str) -> ConvergenceResult | None:
     """Return the evidence for eventual visibility, or None if the general checker is needed.
 
     The fast path requires unique adds of numbers or strings, and final reads that return the same elements in the same
@@ -53,26 +53,26 @@ def converged(history: History, *, adds: Collection[str], read: str) -> Converge
     if history.header.order == "time" or not begins_empty or quiescence.restless(()):
         return None
     _, quiet, final = quiescence.places
-    case = _Case(history, adds, read)
-    is_final = case.is_read & (case.asked > final)
-    is_busy = case.is_add & ((case.asked > quiet) | (case.told == ABSENT) | (case.told > final))
+    case = _Operations(history, adds, read)
+    is_final = case.is_read & (case.invoked > final)
+    is_busy = case.is_add & ((case.invoked > quiet) | (case.completed == ABSENT) | (case.completed > final))
     is_seen = np.isin(case.node, np.append(case.node[is_final], ABSENT))
-    is_plain = np.any(case.is_add) and np.all(case.is_add | case.is_read) and not case.has_unclear_places
+    is_plain = np.any(case.is_add) and np.all(case.is_add | case.is_read) and not case.has_ambiguous_replicas
     if not is_plain or np.any(is_busy) or np.any(is_final & ~case.is_ok) or not np.all(is_seen):
         return None
     reads = np.flatnonzero(case.is_read & case.is_ok)
-    shown = _Shown.of(case, reads)
+    shown = _ReadResults.of(case, reads)
     if shown is None or not _is_explained(case, reads, shown):
         return None
     finals = np.flatnonzero(is_final[reads])
-    ending = _ending(case, reads[finals], shown.answer[finals], shown)
+    ending = _final_state(case, reads[finals], shown.result[finals], shown)
     if ending is None:
         return None
     counts = {"adds": int(case.is_add.sum()), "reads": len(reads), "final_reads": len(finals)}
-    return Converged(counts, ending, _times(case, reads, shown))
+    return ConvergenceResult(counts, ending, _times(case, reads, shown))
 
 
-class _Case:
+class _Operations:
     """The operations of a history as columns, in invocation order."""
 
     def __init__(self, history: History, adds: Collection[str], read: str) -> None:
@@ -86,34 +86,34 @@ class _Case:
         self.key = columns.key[begins].astype(np.int64) + 1  # shifted so that a missing key is 0
         self.argument = columns.value[begins]
         self.result = np.where(is_completed, columns.value[ends], ABSENT)
-        self.asked, self.told = columns.index[begins], np.where(is_completed, columns.index[ends], ABSENT)
-        self.asked_ns, self.told_ns = columns.time[begins], np.where(is_completed, columns.time[ends], NO_TIME)
+        self.invoked, self.completed = columns.index[begins], np.where(is_completed, columns.index[ends], ABSENT)
+        self.invoked_ns, self.completed_ns = columns.time[begins], np.where(is_completed, columns.time[ends], NO_TIME)
         responding = np.where(is_completed, columns.node[ends], ABSENT)
         self.node = np.where(responding == ABSENT, columns.node[begins], responding)
         is_named = columns.session[begins][self.node == ABSENT] != ABSENT
-        self.has_unclear_places = bool(np.any(is_named) and not np.all(is_named))
+        self.has_ambiguous_replicas = bool(np.any(is_named) and not np.all(is_named))
         session = np.where(columns.session[begins] == ABSENT, columns.process[begins], columns.session[begins])
-        self.place = np.where(self.node == ABSENT, session + len(columns.nodes), self.node).astype(np.int64)
+        self.replica = np.where(self.node == ABSENT, session + len(columns.nodes), self.node).astype(np.int64)
 
 
 @dataclass(frozen=True, eq=False)
-class _Shown:
+class _ReadResults:
     """The results of the reads, with each element replaced by the index of its add.
 
     Attributes:
-        answer: The index of each read's result among the distinct results.
-        answers: The value codes of the distinct results.
+        result: The index of each read's result among the distinct results.
+        results: The value codes of the distinct results.
         elements: The elements of all distinct results, concatenated.
         starts: Offsets such that result `a` is `elements[starts[a]:starts[a + 1]]`.
     """
 
-    answer: Numbers
-    answers: Numbers
+    result: Numbers
+    results: Numbers
     elements: Numbers
     starts: Numbers
 
     @classmethod
-    def of(cls, case: _Case, reads: Numbers) -> _Shown | None:
+    def of(cls, case: _Operations, reads: Numbers) -> _ReadResults | None:
         """Index the results, or return None if an element is duplicated, was never added or is ambiguous."""
         added = case.argument[case.is_add]
         results, result = numbered(case.result[reads])
@@ -141,10 +141,10 @@ def element_places(values: tuple[Value, ...], added: Numbers, results: Numbers) 
     found: tuple[Numbers, Numbers] | None = None
     if native.core is not None:
         found = native.core.element_places(values, added, results)
-    return found or element_places_twin(values, added, results)  # the Rust core handles only integers
+    return found or element_places_fallback(values, added, results)  # the Rust core handles only integers
 
 
-def element_places_twin(
+def element_places_fallback(
     values: tuple[Value, ...], added_codes: Numbers, result_codes: Numbers
 ) -> tuple[Numbers, Numbers] | None:
     """Compute `element_places` in Python. This is the reference implementation."""
@@ -165,7 +165,7 @@ def element_places_twin(
         return None
 
 
-def _is_explained(case: _Case, reads: Numbers, shown: _Shown) -> bool:
+def _is_explained(case: _Operations, reads: Numbers, shown: _ReadResults) -> bool:
     """Return whether each element read has a non-failed add to that collection, invoked before the read completed."""
     adds = np.flatnonzero(case.is_add)
     began, key = np.where(case.is_failed[adds], NEVER, case.began[adds])[shown.elements], case.key[adds][shown.elements]
@@ -176,13 +176,13 @@ def _is_explained(case: _Case, reads: Numbers, shown: _Shown) -> bool:
         latest[is_full] = np.maximum.reduceat(began, begins)
         least[is_full] = np.minimum.reduceat(key, begins)
         greatest[is_full] = np.maximum.reduceat(key, begins)
-    result = shown.answer
+    result = shown.result
     of_key = ~is_full[result] | ((least[result] == case.key[reads]) & (greatest[result] == case.key[reads]))
     return bool(np.all(of_key) and np.all(latest[result] < case.ended[reads]))
 
 
-def _ending(
-    case: _Case, finals: Numbers, result: Numbers, shown: _Shown
+def _final_state(
+    case: _Operations, finals: Numbers, result: Numbers, shown: _ReadResults
 ) -> Mapping[Hashable, tuple[Value, ...]] | None:
     """Return each collection's final result, or None unless the final reads agree and contain all acknowledged adds."""
     keys, first, place = np.unique(case.key[finals], return_index=True, return_inverse=True)
@@ -193,19 +193,19 @@ def _ending(
         return None
     values = case.columns.values
     names = tuple([values[key - 1] if key else None for key in keys.tolist()])
-    results = [values[code] or () for code in shown.answers[result[first]].tolist()]
+    results = [values[code] or () for code in shown.results[result[first]].tolist()]
     return dict(zip(identities(names), results, strict=True))
 
 
-def _times(case: _Case, reads: Numbers, shown: _Shown) -> Times:
+def _times(case: _Operations, reads: Numbers, shown: _ReadResults) -> Latencies:
     """Compute the same latencies as `visibility_latencies`, vectorized."""
     adds = np.flatnonzero(case.is_add)
     acknowledged = np.flatnonzero(case.is_ok[adds])
-    acknowledged_ns = case.told_ns[adds[acknowledged]]
-    if NO_TIME in acknowledged_ns or NO_TIME in case.asked_ns[reads]:
+    acknowledged_ns = case.completed_ns[adds[acknowledged]]
+    if NO_TIME in acknowledged_ns or NO_TIME in case.invoked_ns[reads]:
         return _NO_TIMES
     # Group the reads by collection and replica, in invocation order.
-    at = case.key[reads] * (int(case.place.max(initial=0)) + 1) + case.place[reads]
+    at = case.key[reads] * (int(case.replica.max(initial=0)) + 1) + case.replica[reads]
     by_group = np.argsort(at, kind="stable")
     groups, first, size = np.unique(at[by_group], return_index=True, return_counts=True)
     group = np.repeat(np.arange(len(groups)), size)
@@ -220,18 +220,18 @@ def _times(case: _Case, reads: Numbers, shown: _Shown) -> Times:
     # Count the trailing reads of each group that all contain the add.
     number = np.full(len(adds), -1)
     number[acknowledged] = np.arange(len(acknowledged))
-    element, read = shown.elements_of(shown.answer[by_group])
+    element, read = shown.elements_of(shown.result[by_group])
     element, read = number[element][number[element] >= 0], read[number[element] >= 0]
     longest = int(size.max(initial=0)) + 1
     seen = np.sort((offset[element] + group[read] - begin[element]) * longest + from_end[read])
     wait, back = np.divmod(seen, longest)
     is_unbroken = back == np.arange(len(seen)) - np.searchsorted(wait, wait)
     shows = np.bincount(wait[is_unbroken], minlength=len(add))
-    began_ns = case.asked_ns[reads][by_group]
+    began_ns = case.invoked_ns[reads][by_group]
     last = first + size - 1
     last_ns, since_ns = began_ns[last[its_group]], began_ns[np.minimum(last[its_group], last[its_group] + 1 - shows)]
     observed, visible = acknowledged_ns[add] <= last_ns, shows > 0
     if not np.any(observed):
         return _NO_TIMES
     took_ns = np.where(visible, np.maximum(since_ns - acknowledged_ns[add], 0), last_ns - acknowledged_ns[add])
-    return Times(np.sort(took_ns[observed & visible]), np.sort(took_ns[observed & ~visible]))
+    return Latencies(np.sort(took_ns[observed & visible]), np.sort(took_ns[observed & ~visible]))

@@ -11,21 +11,21 @@ from ...histories.history import History
 from ...histories.values import Value, identity
 from ..reads_from.traced import READS, WRITES, Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_of
-from .agreement import Convergent, Lossless, contested
+from .agreement import Convergent, Lossless, count_contested
 from .appearance import DuplicateFree, PhantomFree
-from .collection import Record
-from .columns import converged
-from .judging import OfCollections, counts
+from .base import CollectionChecker, counts
+from .collection import CollectionHistory
+from .columns import check_converged
+from .latency import visibility_latencies
 from .registers import RegisterRecord
-from .times import times_of
-from .witness import Ending
+from .witness import FinalState
 
 ADDS: Final = ("add", "broadcast")
 REMOVES: Final = ("remove",)
 READ: Final = "read"
-IN_THE_END: Final[tuple[type[OfCollections], ...]] = (Lossless, Convergent)
+FINAL_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (Lossless, Convergent)
 _METHOD: Final = "final reads after quiescence, and every read checked against the adds"
-EVER: Final[tuple[type[OfCollections], ...]] = (DuplicateFree, PhantomFree)
+EVERY_READ_CHECKERS: Final[tuple[type[CollectionChecker], ...]] = (DuplicateFree, PhantomFree)
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
@@ -50,47 +50,49 @@ def _visibility(history: History, outside: Outside) -> Verdict:
         "operations": len(history.pairing),
         "notes": history.remarks,
     }
-    if outside == "nothing" and (found := converged(history, adds=ADDS, read=READ)) is not None:
+    if outside == "nothing" and (found := check_converged(history, adds=ADDS, read=READ)) is not None:
         evidence = {**found.counts, **found.times.evidence()}
-        return Upheld(**metadata, method=_METHOD, evidence=evidence, witness=_ending(found.shown))
+        return Upheld(**metadata, method=_METHOD, evidence=evidence, witness=_witness(found.shown))
     actions = {operation.action for operation in history.operations}
     if outside == "anything":
         excerpt = "not applicable: an excerpt may lack updates and does not establish quiescence"
         return Undecided(excerpt, **metadata)
-    if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_odd, history.operations)):
-        return _of_collections(history, outside, metadata)
+    if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_scalar_read, history.operations)):
+        return _check_collections(history, outside, metadata)
     if actions <= {*WRITES, *READS}:
-        return _of_registers(history, outside, metadata)
+        return _check_registers(history, outside, metadata)
     unsupported = next(
-        each for each in history.operations if each.action not in {READ, *ADDS, *REMOVES} or _is_odd(each)
+        each for each in history.operations if each.action not in {READ, *ADDS, *REMOVES} or _is_scalar_read(each)
     )
     return Undecided(f"not applicable: {unsupported} is neither a collection nor a register operation", **metadata)
 
 
-def _of_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
-    record = Record(history, adds=ADDS, removes=REMOVES, read=READ)
+def _check_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
+    record = CollectionHistory(history, adds=ADDS, removes=REMOVES, read=READ)
     metadata |= {
         "method": _METHOD,
-        "evidence": {**counts(record), **({"contested": contested(record)} if record.removes else {})},
-        "notes": (*history.remarks, *_assumed(record, outside)),
+        "evidence": {**counts(record), **({"contested": count_contested(record)} if record.removes else {})},
+        "notes": (*history.remarks, *_assumption_notes(record, outside)),
     }
     reason = ""
-    for checker in (checker(adds=ADDS, removes=REMOVES, read=READ) for checker in (*IN_THE_END, *EVER)):
-        if outside == "start" and isinstance(checker, EVER):
+    for checker in (
+        checker(adds=ADDS, removes=REMOVES, read=READ) for checker in (*FINAL_READ_CHECKERS, *EVERY_READ_CHECKERS)
+    ):
+        if outside == "start" and isinstance(checker, EVERY_READ_CHECKERS):
             continue
-        found = checker.look(record)
+        found = checker.find_violation(record)
         if isinstance(found, Anomaly):
-            return Refuted(checker.minimal(found, history), **metadata)
+            return Refuted(checker.shrink(found, history), **metadata)
         reason = reason or found or ""
     if reason or not record.adds:
         return Undecided(reason or "no operation adds to the collection", is_vacuous=not reason, **metadata)
-    times = times_of(record)
+    times = visibility_latencies(record)
     metadata["evidence"] |= times.evidence()
     shown = {key: reads[0].elements for key, reads in record.finals.items()}
-    return Upheld(**metadata, witness=_ending(shown))
+    return Upheld(**metadata, witness=_witness(shown))
 
 
-def _of_registers(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
+def _check_registers(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
     registers = RegisterRecord(history, knows_start=outside == "nothing")
     finals = sum(map(len, registers.finals.values()))
     metadata |= {
@@ -101,7 +103,7 @@ def _of_registers(history: History, outside: Outside, metadata: dict[str, Any]) 
         metadata["notes"] = (*history.remarks, "a value that no operation wrote is assumed to be the initial value")
     found = registers.find()
     if found is None and registers.writes:
-        return Upheld(**metadata, witness=registers.settled)
+        return Upheld(**metadata, witness=registers.final_values)
     if isinstance(found, Anomaly):
         return Refuted(found, **metadata)
     return conclude(doubt=found or "", vacuous="no operation writes", **metadata)
@@ -115,12 +117,12 @@ def _strong(visibility: Verdict) -> Verdict:
     return replace(visibility, consistency="eventual.strong")
 
 
-def _is_odd(operation: Operation) -> bool:
+def _is_scalar_read(operation: Operation) -> bool:
     """Return whether the operation is a read whose result is not a collection."""
     return operation.action == READ and not isinstance(operation.result, tuple | Missing | None)
 
 
-def _assumed(record: Record, outside: Outside) -> tuple[str, ...]:
+def _assumption_notes(record: CollectionHistory, outside: Outside) -> tuple[str, ...]:
     """Return notes on the assumptions of the verdict."""
     notes = []
     nodeless = record.removes and any(each.node is None for each in (*record.adds, *record.removes))
@@ -139,5 +141,5 @@ def _assumed(record: Record, outside: Outside) -> tuple[str, ...]:
     return tuple(notes)
 
 
-def _ending(shown: Mapping[Hashable, tuple[Value, ...]]) -> Ending:
-    return Ending(shown, adds=ADDS, removes=REMOVES, read=READ)
+def _witness(shown: Mapping[Hashable, tuple[Value, ...]]) -> FinalState:
+    return FinalState(shown, adds=ADDS, removes=REMOVES, read=READ)

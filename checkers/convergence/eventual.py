@@ -15,7 +15,7 @@ from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.trace import LIFECYCLE, Note, Trace
 from ...histories.values import identity, to_json
-from ..causality.tell import tell
+from ..causality.explain_messages import format_note
 from ..runs.deadline import PATIENCE
 from ..runs.notes import milliseconds
 from ..runs.timeline import Timeline
@@ -76,22 +76,22 @@ class Delivered:
             return Undecided("the trace contains no message", checker="delivered")
         ends = timeline.ended_ns
         dues = [due for due in self._dues(timeline, timeline.heal_ns, acknowledged) if due.shown or due.deadline < ends]
-        return self._judge(dues, evidence.trace, timeline.heal_ns, ends)
+        return self._check(dues, evidence.trace, timeline.heal_ns, ends)
 
     def _dues(self, timeline: Timeline, heal_ns: int, acknowledged: Iterable[Operation]) -> Iterator[DueMessage]:
         trace = timeline.evidence.trace
-        shown = _shown_for_good(trace)
+        shown = _shown_permanently(trace)
         nodes = [node for node in trace.nodes if not timeline.is_dead(node)]
         for add in acknowledged:
             deadline = max(heal_ns, add.completed_ns or 0) + self.bound_ns
             for node in nodes:
                 yield DueMessage(add, node, deadline, shown.get((node, identity(add.argument))))
 
-    def _judge(self, dues: list[DueMessage], trace: Trace, heal_ns: int, ends: int) -> Verdict:
+    def _check(self, dues: list[DueMessage], trace: Trace, heal_ns: int, ends: int) -> Verdict:
         late = next((due for due in dues if due.is_late), None)
         missing = next((due for due in dues if due.shown is None), None)
         changed = next(note for note in reversed(trace) if note.kind in CHANGES)
-        about = _about(dues, heal_ns)
+        about = _metadata(dues, heal_ns)
         if missing is not None and ends - changed.time >= self.still_ns:
             return Refuted(self._stuck(missing, trace, changed, ends), **about)
         if late is not None:
@@ -105,9 +105,9 @@ class Delivered:
         return Anomaly(
             kind="stuck",
             story=(
-                *_beginning(due),
+                *_opening_lines(due),
                 f"{due.node} does not show it when the run ends at {milliseconds(ends)}",
-                f"Nothing has changed at any node since {milliseconds(changed.time)} ({tell(changed)})",
+                f"Nothing has changed at any node since {milliseconds(changed.time)} ({format_note(changed)})",
                 f"After {milliseconds(self.still_ns)} without a change, no more messages can arrive",
             ),
             operations=(due.add,),
@@ -119,7 +119,7 @@ class Delivered:
         return Anomaly(
             kind="late",
             story=(
-                *_beginning(due),
+                *_opening_lines(due),
                 f"{due.node} shows it only from {milliseconds(due.shown.time)} on, {milliseconds(due.shown.time - due.deadline)} late",
             ),
             operations=(due.add,),
@@ -127,7 +127,7 @@ class Delivered:
         )
 
 
-def _about(dues: list[DueMessage], heal_ns: int) -> dict[str, Any]:
+def _metadata(dues: list[DueMessage], heal_ns: int) -> dict[str, Any]:
     """Return the verdict metadata. Convergence time starts at the heal or the acknowledgement, whichever is later."""
     taken = [due.shown.time - max(heal_ns, due.add.completed_ns or 0) for due in dues if due.shown]
     return {
@@ -145,7 +145,7 @@ def missing_at_heal(evidence: Evidence, adds: Iterable[str]) -> int:
         return 0
     wanted = set(adds)
     until = Trace((note for note in evidence.trace if note.time <= heal), nodes=evidence.trace.nodes)
-    shown = _shown_for_good(until)
+    shown = _shown_permanently(until)
     acknowledged = (
         operation
         for operation in evidence.history.operations
@@ -154,7 +154,7 @@ def missing_at_heal(evidence: Evidence, adds: Iterable[str]) -> int:
     return sum((node, identity(operation.argument)) not in shown for operation in acknowledged for node in until.nodes)
 
 
-def _shown_for_good(trace: Trace) -> dict[tuple[str, Hashable], Note]:
+def _shown_permanently(trace: Trace) -> dict[tuple[str, Hashable], Note]:
     """Return, for each (node, text), the note from which the node shows it until the end."""
     texts = {identity(note.fact("message")): identity(note.fact("text")) for note in trace.of_kind("posted")}
     shown: dict[str, dict[Hashable, Note]] = {}
@@ -171,6 +171,6 @@ def _post(due: DueMessage, trace: Trace) -> list[Note]:
     return [note for note in trace.of_kind("posted") if identity(note.fact("text")) == identity(due.add.argument)][:1]
 
 
-def _beginning(due: DueMessage) -> tuple[str, ...]:
+def _opening_lines(due: DueMessage) -> tuple[str, ...]:
     ended = "" if due.add.completed_ns is None else f" at {milliseconds(due.add.completed_ns)}"
     return (f"{due.add} was acknowledged{ended}", f"Every node must show it from {milliseconds(due.deadline)} on")

@@ -55,7 +55,7 @@ class Quiescence:
         heal, quiet, final = self.places
         if not heal <= quiet <= final:
             return "quiescence is not declared: the phases heal, quiet and final are out of order"
-        fault = next((event for event in self._timeline.events if self._hurts_after(event, heal)), None)
+        fault = next((event for event in self._timeline.events if self._is_fault_after(event, heal)), None)
         if fault is not None:
             return f"the declared quiescence does not hold: {fault.action} at event {fault.index} comes after the heal"
         busy = next((each for each in updates if self._is_open(each, quiet, final)), None)
@@ -65,7 +65,7 @@ class Quiescence:
             )
         return ""
 
-    def _hurts_after(self, event: Event, heal: int) -> bool:
+    def _is_fault_after(self, event: Event, heal: int) -> bool:
         is_fault = event.process == "nemesis" and not event.action.startswith("undo-") and event.action != "forsake"
         return is_fault and self._place(event.index, event.time) > heal
 

@@ -19,7 +19,7 @@ from ..minimal import minimal_history
 from ..reads_from.traced import READS, WRITES
 from ..verdict import Anomaly, Objection, Refuted, Verdict, conclude
 from .quiescence import Quiescence
-from .witness import WitnessFails
+from .witness import InvalidFinalState
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ class FinalValues:
         for key, reads in RegisterRecord(history).finals.items():
             for read in reads:
                 if identity(read.result) != self.values[key]:
-                    raise WitnessFails(f"{_told(read)} returned another value")
+                    raise InvalidFinalState(f"{_format_read(read)} returned another value")
 
 
 @dataclass(frozen=True)
@@ -65,29 +65,29 @@ class RegisterRecord:
     def finals(self) -> dict[Hashable, list[Operation]]:
         """The successful, informative final reads of each register."""
         quiescence = Quiescence(self.history)
-        successful = (read for read in self.reads if read.outcome is Kind.OK and _tells(read, self.history))
+        successful = (read for read in self.reads if read.outcome is Kind.OK and _is_informative(read, self.history))
         return by_key(filter(quiescence.is_final, successful))
 
     @property
-    def settled(self) -> FinalValues:
+    def final_values(self) -> FinalValues:
         """The result of the first final read of each register."""
         return FinalValues({key: identity(reads[0].result) for key, reads in self.finals.items()})
 
     def find(self) -> Objection:
         """Return an anomaly with a minimal history, the reason why the verdict is undecided, or None."""
-        found = self._look()
+        found = self._find_violation()
         if not isinstance(found, Anomaly):
             return found
         involved = {operation.invocation for operation in found.operations}
         excerpt = self.history.without(each for each in self.history.operations if each.invocation not in involved)
 
         def fails(part: History) -> bool:
-            again = RegisterRecord(part, self.knows_start)._look()  # noqa: SLF001  # same class
+            again = RegisterRecord(part, self.knows_start)._find_violation()  # noqa: SLF001  # same class
             return isinstance(again, Anomaly) and again.kind == found.kind
 
         return replace(found, history=minimal_history(excerpt, fails))
 
-    def _look(self) -> Objection:
+    def _find_violation(self) -> Objection:
         quiescence = Quiescence(self.history)
         reason = quiescence.restless(self.writes)
         if reason:
@@ -95,13 +95,13 @@ class RegisterRecord:
         pairs = [pair for reads in self.finals.values() for pair in pairwise(reads)]
         apart = next(((one, two) for one, two in pairs if identity(one.result) != identity(two.result)), None)
         if apart is not None:
-            return _differ(*apart)
+            return _explain_divergence(*apart)
         written = {element_of(write) for write in self.writes}
         acknowledged = {identity(write.key): write for write in reversed(self.writes) if write.outcome is Kind.OK}
         for key, (read, *_) in self.finals.items():
             is_initial = not self.knows_start or _is_initial(read, self.history)
             if (key, identity(read.result)) not in written and not (is_initial and key not in acknowledged):
-                return _strange(read, acknowledged[key] if is_initial else None)
+                return _explain_invalid_read(read, acknowledged[key] if is_initial else None)
         unseen = next((write for key, write in acknowledged.items() if key not in self.finals), None)
         if unseen is not None:
             return f"no final read covers the register of {unseen}"
@@ -110,7 +110,7 @@ class RegisterRecord:
         )
 
 
-def _tells(read: Operation, history: History) -> bool:
+def _is_informative(read: Operation, history: History) -> bool:
     """Return whether a read carries information. A null read does not if the header says so."""
     return read.result is not None or history.header.nil_read == "absent"
 
@@ -120,20 +120,24 @@ def _is_initial(read: Operation, history: History) -> bool:
     return bool(identity(read.result) == (None if isinstance(initial, Missing) else identity(initial)))
 
 
-def _differ(one: Operation, other: Operation) -> Anomaly:
+def _explain_divergence(one: Operation, other: Operation) -> Anomaly:
     return Anomaly(
         kind="divergent-finals",
-        story=("These two final reads differ although the system was quiescent", _told(one), _told(other)),
+        story=(
+            "These two final reads differ although the system was quiescent",
+            _format_read(one),
+            _format_read(other),
+        ),
         operations=(one, other),
     )
 
 
-def _strange(read: Operation, write: Operation | None) -> Anomaly:
+def _explain_invalid_read(read: Operation, write: Operation | None) -> Anomaly:
     if write is None:
         return Anomaly(
             kind="phantom",
             story=(
-                f"{_told(read)} is final",
+                f"{_format_read(read)} is final",
                 f"{to_json(read.result)} was never written, or every write of it failed",
             ),
             operations=(read,),
@@ -142,13 +146,13 @@ def _strange(read: Operation, write: Operation | None) -> Anomaly:
         kind="missing-update",
         story=(
             f"{write} was acknowledged at event {write.completion}",
-            f"{_told(read)} is final and returns the initial value",
+            f"{_format_read(read)} is final and returns the initial value",
         ),
         operations=(write, read),
     )
 
 
-def _told(read: Operation) -> str:
+def _format_read(read: Operation) -> str:
     where = f" at {read.node}" if read.node else ""
     return f"{str(read)[0].upper()}{str(read)[1:]}{where} (event {read.invocation})"
 

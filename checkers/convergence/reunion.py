@@ -13,7 +13,7 @@ from ..runs.timeline import Timeline
 from ..verdict import Undecided, Upheld, Verdict, gravest
 
 
-class Separation(NamedTuple):
+class Divergence(NamedTuple):
     """An interval in which the live replicas had different states.
 
     Attributes:
@@ -41,25 +41,25 @@ class Reunited(Timely):
         """Return the most severe verdict among the divergences."""
         healed = Timeline(evidence).heal_ns
         if healed is None or len({note.node for note in evidence.trace.of_kind("state")}) < 2:
-            reason = "nothing to judge: no heal after which two replicas could come together"
+            reason = "nothing to check: no heal after which two replicas could converge"
             return Undecided(reason, is_vacuous=True, checker=self.name)
         found = [
-            self._judged(each, healed, evidence)
-            for each in separations(evidence.trace)
+            self._check(each, healed, evidence)
+            for each in divergences(evidence.trace)
             if each.ended is None or each.ended.time > healed
         ]
         longest = max((verdict.evidence.get("took_ns", 0) for verdict in found), default=0)
         stats = {"separations": len(found), "took_ns": longest}
         return gravest(found, Upheld(checker=self.name, method=METHOD, evidence=stats))
 
-    def _judged(self, divergence: Separation, healed_ns: int, evidence: Evidence) -> Verdict:
+    def _check(self, divergence: Divergence, healed_ns: int, evidence: Evidence) -> Verdict:
         since_ns = max(healed_ns, divergence.began.time)
         deadline = self.deadline(evidence, since_ns)
         happened = None if divergence.ended is None else divergence.ended.time
         return deadline.verdict("convergence of all replicas", happened, facts=divergence.states)
 
 
-def separations(trace: Trace) -> Iterator[Separation]:
+def divergences(trace: Trace) -> Iterator[Divergence]:
     """Yield the intervals in which the live replicas had different states, in order."""
     held: dict[str, Any] = {}
     last: dict[str, Note] = {}
@@ -74,7 +74,7 @@ def separations(trace: Trace) -> Iterator[Separation]:
         if len(set(held.values())) > 1:
             began = began or note
         elif began is not None:
-            yield Separation(began, note, tuple(last.values()))
+            yield Divergence(began, note, tuple(last.values()))
             began = None
     if began is not None:
-        yield Separation(began, None, tuple(last.values()))
+        yield Divergence(began, None, tuple(last.values()))

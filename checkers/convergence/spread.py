@@ -65,7 +65,7 @@ class TakenInEverywhere:
         dues = list(self._dues(trace, min(quiet, final - self.bound_ns), acknowledged))
         if not dues or not trace.of_kind("merged"):
             return Undecided("no replica noted a merged update", is_vacuous=True, checker="taken-in-everywhere")
-        return _judge(dues, trace, timeline, final)
+        return _check(dues, trace, timeline, final)
 
     def _dues(self, trace: Trace, until_ns: int, acknowledged: Mapping[Hashable, Operation]) -> Iterator[DueUpdate]:
         first: dict[Hashable, tuple[Value, Note]] = {}
@@ -112,7 +112,7 @@ class WithinSomeBound:
         return Refuted(Anomaly(kind="late", story=lines, facts=(first, last)), **about)
 
 
-def _judge(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
+def _check(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: int) -> Verdict:
     sums = Sums()
     for note in trace:
         sums.observe(note)
@@ -125,11 +125,11 @@ def _judge(dues: list[DueUpdate], trace: Trace, timeline: Timeline, final_ns: in
     for due in dues:
         for node in nodes:
             if identity(due.update) not in sums.at(node).updates:
-                return Refuted(_missing(due, node, trace, final_ns), **about)
+                return Refuted(_explain_missing(due, node, trace, final_ns), **about)
     return Upheld(**about)
 
 
-def _missing(due: DueUpdate, node: str, trace: Trace, final_ns: int) -> Anomaly:
+def _explain_missing(due: DueUpdate, node: str, trace: Trace, final_ns: int) -> Anomaly:
     update = to_json(due.update)
     first = (
         f"{due.first.node} merged {update} at {milliseconds(due.first.time)}"

@@ -23,7 +23,7 @@ from ..verdict import Anomaly
 _MODULUS: Final = 2**128
 
 
-class Intake:
+class MergedUpdates:
     """The updates that a replica has merged since it started, in order, and the sum of their hashes."""
 
     __slots__ = ("total", "updates")
@@ -37,12 +37,12 @@ class Sums:
     """Tracks the updates that each replica has merged. A restarted replica has none until it notes them again."""
 
     def __init__(self) -> None:
-        self.of_node: dict[str, Intake] = {}
+        self.of_node: dict[str, MergedUpdates] = {}
         self._hashes: dict[Hashable, int] = {}
 
     def observe(self, note: Note) -> None:
         if note.kind in LIFECYCLE:
-            self.of_node[note.node] = Intake()
+            self.of_node[note.node] = MergedUpdates()
         elif note.kind == "merged":
             merged = self.at(note.node)
             for update in merged_updates(note):
@@ -51,9 +51,9 @@ class Sums:
                     merged.updates[name] = update
                     merged.total = (merged.total + self._hash(name, update)) % _MODULUS
 
-    def at(self, node: str) -> Intake:
+    def at(self, node: str) -> MergedUpdates:
         """Return the updates that a replica has merged."""
-        return self.of_node.setdefault(node, Intake())
+        return self.of_node.setdefault(node, MergedUpdates())
 
     def _hash(self, name: Hashable, update: Value) -> int:
         """Return a cached hash of the update that is stable across processes."""
@@ -96,14 +96,14 @@ class StronglyConvergent(SafetyProperty):
         self.judged += 1
         if identity(known.note.fact("digest")) == identity(note.fact("digest")) or not _same_updates(known, here):
             return None
-        return _differ(known, here)
+        return _explain_divergence(known, here)
 
 
 def _same_updates(one: _State, other: _State) -> bool:
     return set(islice(one.updates, one.size)) == set(islice(other.updates, other.size))
 
 
-def _differ(one: _State, other: _State) -> Anomaly:
+def _explain_divergence(one: _State, other: _State) -> Anomaly:
     earlier, later = one.note, other.note
     updates = list(islice(other.updates.values(), other.size))
     listed = ", ".join(map(to_json, updates[:5])) + (f" and {len(updates) - 5} more" if len(updates) > 5 else "")

@@ -12,12 +12,12 @@ from ...histories.history import History
 from ...histories.values import Value, identity
 
 
-class WitnessFails(AssertionError):
+class InvalidFinalState(AssertionError):
     """The final reads of a history do not match the witness."""
 
 
 @dataclass(frozen=True)
-class Ending:
+class FinalState:
     """The final state of the collections in a history.
 
     Attributes:
@@ -40,7 +40,7 @@ class Ending:
                 has an element that was never added.
         """
         finals, tried, acknowledged, removed = 0, set(self._initial(history)), set[Any](), set[Any]()
-        for begin, end in _exchanges(history):
+        for begin, end in _event_pairs(history):
             at = (identity(begin.key), identity(begin.value))
             failed = end is not None and end.kind is Kind.FAIL
             if begin.action in self.adds and not failed:
@@ -52,7 +52,7 @@ class Ending:
         shown = {key: Counter(map(identity, elements)) for key, elements in self.shown.items()}
         by_time = history.header.order == "time"
         final = next((event for event in history.nemesis() if event.action == "final"), None)
-        for begin, end in _exchanges(history):
+        for begin, end in _event_pairs(history):
             if (
                 begin.action == self.read
                 and end is not None
@@ -61,10 +61,12 @@ class Ending:
             ):
                 finals += 1
                 elements = end.value if isinstance(end.value, tuple) else ()
-                _must(Counter(map(identity, elements)) == shown[identity(begin.key)], f"event {begin.index}")
-        _must(finals > 0, "there is no final read")
-        _must(all(shown[key][element] > 0 for key, element in acknowledged - removed), "an acknowledged add is missing")
-        _must(
+                _require(Counter(map(identity, elements)) == shown[identity(begin.key)], f"event {begin.index}")
+        _require(finals > 0, "there is no final read")
+        _require(
+            all(shown[key][element] > 0 for key, element in acknowledged - removed), "an acknowledged add is missing"
+        )
+        _require(
             all(
                 (key, element) in tried or (None, element) in tried
                 for key, counts in shown.items()
@@ -80,7 +82,7 @@ class Ending:
             yield None, identity(element)
 
 
-def _exchanges(history: History) -> Iterator[tuple[Event, Event | None]]:
+def _event_pairs(history: History) -> Iterator[tuple[Event, Event | None]]:
     """Yield each client invocation with its completion, in completion order, and then the pending ones."""
     begun: dict[Any, Event] = {}
     for event in history:
@@ -101,6 +103,6 @@ def _follows(final: Event | None, begin: Event, by_time: bool) -> bool:  # noqa:
     return (begin.time or 0) > (final.time or 0) if by_time else begin.index > final.index
 
 
-def _must(holds: object, what: str) -> None:
+def _require(holds: object, what: str) -> None:
     if not holds:
-        raise WitnessFails(what)
+        raise InvalidFinalState(what)

@@ -12,12 +12,12 @@ from ...histories.columns import ABSENT, CODES, Codes, Table, numbered
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import Value, same
-from .traced import INITIAL, NEVER, READS, WRITES, Numbers, Outside, ReadsFrom, absence_is_start
+from .traced import INITIAL, NEVER, READS, WRITES, Numbers, Outside, ReadsFrom, null_restores_initial
 
 DELETES: Final = frozenset({"delete"})
 
 
-def trace_columns(history: History, outside: Outside) -> ReadsFrom | None:
+def infer_from_columns(history: History, outside: Outside) -> ReadsFrom | None:
     """Return the reads-from relation, or None if the history needs the general algorithm.
 
     The general algorithm is needed for actions other than read, write and delete, and for reads that do not match
@@ -41,20 +41,20 @@ def trace_columns(history: History, outside: Outside) -> ReadsFrom | None:
     readers = np.flatnonzero(is_read & is_ok & (result != uninformative))
     argument = columns.value[begins[writers]]
     leaves_null = is_delete[writers] | (argument == ABSENT) | (argument == null)
-    written = np.where(leaves_null, start if absence_is_start(history) else null, argument).astype(np.int64)
+    written = np.where(leaves_null, start if null_restores_initial(history) else null, argument).astype(np.int64)
     seen = result[readers].astype(np.int64)
     is_initial = (seen == start) & (outside == "nothing")
-    times, write = writes_of((key[readers], seen), (key[writers], written))
+    times, write = match_writes((key[readers], seen), (key[writers], written))
     if not np.all(times + is_initial == 1):
         return None
     source = np.append(writers, INITIAL)[write]
     counts = is_ok.copy()
     counts[source[~is_initial]] = True
     writers = writers[counts[writers]]
-    return built(history, counts, is_ok, (writers, key[writers]), (readers, key[readers], source), values)
+    return build_reads_from(history, counts, is_ok, (writers, key[writers]), (readers, key[readers], source), values)
 
 
-def writes_of(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) -> tuple[Numbers, Numbers]:
+def match_writes(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) -> tuple[Numbers, Numbers]:
     """Return, for each read, the number of matching writes and the index of one of them (or -1).
 
     Both arguments are (keys, values). O(n) if no value is written twice, and O(n log n) otherwise.
@@ -79,7 +79,7 @@ def _code_of(value: Value, values: Sequence[Value]) -> int:
     return next((code for code, each in enumerate(values) if same(each, value)), len(values) + 1)
 
 
-def built(
+def build_reads_from(
     history: History,
     counts: npt.NDArray[np.bool_],
     is_ok: npt.NDArray[np.bool_],

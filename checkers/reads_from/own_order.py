@@ -29,7 +29,7 @@ def in_own_order(history: History, verdict: Verdict, check: Callable[[History], 
     if not isinstance(verdict, Upheld) or history.keeps_own_order:
         return verdict
     orders = getattr(verdict.witness, "orders", None)
-    if orders is not None and fits_together(history, [order[order >= 0].tolist() for _, order in orders]):
+    if orders is not None and has_common_order(history, [order[order >= 0].tolist() for _, order in orders]):
         return verdict
     again = check(history.as_timed())
     if isinstance(again, Upheld):
@@ -40,7 +40,7 @@ def in_own_order(history: History, verdict: Verdict, check: Callable[[History], 
     )
 
 
-def fits_together(history: History, orders: Iterable[Sequence[int]]) -> bool:
+def has_common_order(history: History, orders: Iterable[Sequence[int]]) -> bool:
     """Return whether one total order extends real-time order, session order and all of `orders`. O(n log n).
 
     Each element of `orders` lists the operations on one object by invocation index.

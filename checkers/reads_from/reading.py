@@ -15,13 +15,13 @@ from ...histories.history import History
 from ...histories.values import Value, to_json
 from ..graphs import Edge
 from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_of, undecided_on
-from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, part_of
+from .traced import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, restrict
 
-Find: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
+AnomalyFinder: TypeAlias = Callable[[ReadsFrom], Anomaly | None]
 """A deterministic function that returns an anomaly of a history, or None."""
 
 
-def findings(traced: ReadsFrom, *, checker: str, consistency: str, method: str) -> dict[str, Any]:
+def verdict_metadata(traced: ReadsFrom, *, checker: str, consistency: str, method: str) -> dict[str, Any]:
     """Return the keyword arguments common to all verdicts on a history.
 
     `operations` counts the operations known to have taken effect, and `evidence` counts what was checked.
@@ -31,7 +31,7 @@ def findings(traced: ReadsFrom, *, checker: str, consistency: str, method: str) 
     evidence = {
         "sessions": int(np.count_nonzero(np.bincount(traced.session[inside]))),
         "keys": len(traced.keys),
-        "reads": len(traced.reads) + len(traced.oddities),
+        "reads": len(traced.reads) + len(traced.read_anomalies),
         "writes": int(np.count_nonzero(inside[traced.writes[:, 0]])),
     }
     return {
@@ -40,13 +40,13 @@ def findings(traced: ReadsFrom, *, checker: str, consistency: str, method: str) 
         "method": method,
         "operations": int(np.count_nonzero(inside)),
         "evidence": evidence | ({"promoted": promoted} if promoted else {}),
-        "notes": (*traced.history.remarks, *taken_for_granted(traced)),
+        "notes": (*traced.history.remarks, *assumption_notes(traced)),
     }
 
 
-def taken_for_granted(traced: ReadsFrom) -> tuple[str, ...]:
+def assumption_notes(traced: ReadsFrom) -> tuple[str, ...]:
     """Return notes on the assumptions about values that no operation wrote."""
-    return assumed(traced.started_as, int(np.count_nonzero(traced.numbers < 0)))
+    return assumed(traced.initial_values, int(np.count_nonzero(traced.numbers < 0)))
 
 
 def assumed(started_as: Sequence[tuple[Value, Value]], outside: int) -> tuple[str, ...]:
@@ -67,7 +67,7 @@ def not_applicable(problem: NotApplicable, history: History, **about: str) -> Un
     return undecided_on(history, f"not applicable: {problem}{named}", **about)
 
 
-def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> Anomaly:
+def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: AnomalyFinder) -> Anomaly:
     """Shrink an anomaly until removing any one operation loses an anomaly of that kind.
 
     Every candidate subhistory is closed under reads-from, so shrinking creates no thin-air reads. The result is the
@@ -78,7 +78,7 @@ def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> A
         involved: Transactions that suffice to exhibit it. External writes are ignored.
         find: Finds the anomaly in a history.
     """
-    parts = Parts(traced)
+    parts = Subhistories(traced)
     chosen = frozenset(parts.invocations[each] for each in involved) - {OUTSIDE}
     found = parts.find_in(parts.closed(chosen), find)
     if found is None:
@@ -94,13 +94,13 @@ def minimal_anomaly(traced: ReadsFrom, involved: Iterable[int], find: Find) -> A
     return replace(shown, history=parts.history(parts.closed(chosen)))
 
 
-def with_its_history(traced: ReadsFrom, anomaly: Anomaly) -> Anomaly:
+def attach_history(traced: ReadsFrom, anomaly: Anomaly) -> Anomaly:
     """Attach a history of the anomaly's operations, closed under reads-from."""
-    parts = Parts(traced)
+    parts = Subhistories(traced)
     return replace(anomaly, history=parts.history(parts.closed([each.invocation for each in anomaly.operations])))
 
 
-class Parts:
+class Subhistories:
     """Subhistories that are closed under reads-from. Operations are identified by invocation index."""
 
     def __init__(self, traced: ReadsFrom) -> None:
@@ -111,7 +111,7 @@ class Parts:
         for reader, _, source in traced.reads.tolist():
             if source != INITIAL and self.invocations[source] != OUTSIDE:
                 self._sources.setdefault(self.invocations[reader], set()).add(self.invocations[source])
-        for read in traced.oddities:
+        for read in traced.read_anomalies:
             if read.writer is not None:
                 self._sources.setdefault(self.invocations[read.reader], set()).add(read.writer.invocation)
 
@@ -140,10 +140,10 @@ class Parts:
         rows = np.concatenate((pairing.invocation[inside], pairing.completion[inside]))
         return history.at_rows(rows[rows != ABSENT].tolist())
 
-    def find_in(self, chosen: Collection[int], find: Find) -> Anomaly | None:
+    def find_in(self, chosen: Collection[int], find: AnomalyFinder) -> Anomaly | None:
         """Return the anomaly of a subhistory, or None if it has none or lacks a write that it reads from."""
         rows = [self._rows[each] for each in chosen if each in self._rows]  # failed operations have no row
-        part = part_of(self._traced, np.array(rows, dtype=np.int64))
+        part = restrict(self._traced, np.array(rows, dtype=np.int64))
         return None if part is None else find(part)
 
 
@@ -157,7 +157,7 @@ class Hop(NamedTuple):
     """An ordering edge between two transactions. Consecutive session or real-time edges are merged.
 
     Attributes:
-        why: The kind of edge: so, wr, rw, rb, conflict (ordered before the write that a read returned), or a session
+        kind: The kind of edge: so, wr, rw, rb, conflict (ordered before the write that a read returned), or a session
             guarantee.
         read: The index in `ReadsFrom.reads` of the read that induces the edge, or -1.
         support: For a conflict, the causal path from the conflicting write to the reader.
@@ -165,7 +165,7 @@ class Hop(NamedTuple):
 
     before: int
     after: int
-    why: str
+    kind: str
     read: int = -1
     support: tuple[Hop, ...] = ()
 
@@ -177,7 +177,7 @@ def rows_of(traced: ReadsFrom, hops: Sequence[Hop], read: int = -1) -> list[int]
     return sorted(ends.union(*traced.reads[reads][:, (0, 2)].tolist()) - {INITIAL})
 
 
-class Naming:
+class Explainer:
     """Formats transactions, keys and sessions for explanations. Operations are named by invocation index."""
 
     def __init__(self, traced: ReadsFrom) -> None:
@@ -219,11 +219,11 @@ class Naming:
 
     def anomaly(self, kind: str, rows: Sequence[int], lines: Iterable[str], hops: Iterable[tuple[Hop, str]]) -> Anomaly:
         """Build an anomaly from its transactions, its explanation lines, and its edges with their reasons."""
-        edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.why, why) for hop, why in hops)
+        edges = tuple(Edge(self.node(hop.before), self.node(hop.after), hop.kind, why) for hop, why in hops)
         return Anomaly(kind, (*self.introduction(rows), *lines), operations_of(self.traced, rows), edges=edges)
 
 
-def proven(traced: ReadsFrom, upheld: Upheld) -> Verdict:
+def unless_vacuous(traced: ReadsFrom, upheld: Upheld) -> Verdict:
     """Return `upheld`, or a vacuous verdict if no completed operation read a value."""
     if np.any(traced.is_definite[traced.reads[:, 0]]):
         return upheld

@@ -23,12 +23,12 @@ OUTSIDE: Final = -1
 NEVER: Final = int(np.iinfo(np.int64).max)
 
 Numbers: TypeAlias = npt.NDArray[np.int64]
-OddKind: TypeAlias = Literal["thin-air", "aborted", "intermediate", "internal", "future"]
+ReadAnomalyKind: TypeAlias = Literal["thin-air", "aborted", "intermediate", "internal", "future"]
 Outside: TypeAlias = Literal["nothing", "start", "anything"]
 
 READS: Final = frozenset({"read", "get"})
 WRITES: Final = frozenset({"write", "put"})
-_OF_MAPS: Final = frozenset({"get", "put", "delete"})
+_MAP_ACTIONS: Final = frozenset({"get", "put", "delete"})
 
 
 NO_CLOCK: Final = (
@@ -37,9 +37,9 @@ NO_CLOCK: Final = (
 )
 
 
-def absence_is_start(history: History) -> bool:
+def null_restores_initial(history: History) -> bool:
     """Return whether writing null restores the initial value, as it does for a map key but not for a register."""
-    return not _OF_MAPS.isdisjoint(history.columns.actions)
+    return not _MAP_ACTIONS.isdisjoint(history.columns.actions)
 
 
 class NotApplicable(Exception):
@@ -50,7 +50,7 @@ class NotApplicable(Exception):
         self.operations = operations
 
 
-class Oddity(NamedTuple):
+class ReadAnomaly(NamedTuple):
     """A read that matches no final write of another transaction.
 
     Attributes:
@@ -63,7 +63,7 @@ class Oddity(NamedTuple):
         writer: The operation that wrote the value, if any.
     """
 
-    kind: OddKind
+    kind: ReadAnomalyKind
     reader: int
     key: Value
     value: Value
@@ -90,7 +90,7 @@ class ReadsFrom:
         reads: Rows (transaction, key, source) for the reads of other transactions' writes, in program order. The source
             is a transaction or INITIAL.
         read_anomalies: The reads that match no final write of another transaction. They are not in `reads`.
-        started_as: The (key, value) pairs inferred from reads if the initial state is unknown.
+        initial_values: The (key, value) pairs inferred from reads if the initial state is unknown.
         fixed: The indices of keys whose initial value is certain: a completed read returned it and no operation wrote
             it.
     """
@@ -105,8 +105,8 @@ class ReadsFrom:
     keys: Sequence[Value]
     writes: Numbers
     reads: Numbers
-    oddities: tuple[Oddity, ...] = ()
-    started_as: tuple[tuple[Value, Value], ...] = ()
+    read_anomalies: tuple[ReadAnomaly, ...] = ()
+    initial_values: tuple[tuple[Value, Value], ...] = ()
     fixed: frozenset[int] = frozenset()
 
     def __len__(self) -> int:
@@ -136,11 +136,11 @@ class ReadsFrom:
 def positions(chain: Numbers, by_chain: Numbers) -> Numbers:
     """Return the position of each row in its chain. `by_chain` lists the rows sorted by chain."""
     position = np.empty(len(chain), dtype=np.int64)
-    position[by_chain] = np.arange(len(chain)) - beginnings(chain)
+    position[by_chain] = np.arange(len(chain)) - chain_offsets(chain)
     return position
 
 
-def beginnings(chain: Numbers) -> Numbers:
+def chain_offsets(chain: Numbers) -> Numbers:
     """Return, for rows sorted by chain, the offset at which each row's chain starts."""
     counts = np.bincount(chain)
     return np.repeat(np.cumsum(counts) - counts, counts)
@@ -156,7 +156,7 @@ def operations_at(history: History, numbers: Numbers) -> tuple[Operation, ...]:
     return operations(history.columns, history.pairing.take(numbers))
 
 
-def part_of(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
+def restrict(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
     """Restrict the relation to the chosen transactions, or return None if a read would lose its write.
 
     External writes stay if they are still read. The result keeps the whole history and its real-time positions. O(n).
@@ -166,7 +166,7 @@ def part_of(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
     reads = traced.reads[inside[traced.reads[:, 0]]]
     if not np.all(inside[reads[reads[:, 2] >= 0, 2]]):
         return None
-    rows = np.flatnonzero(_counts(traced, inside))
+    rows = np.flatnonzero(_effective(traced, inside))
     place = np.full(len(traced), -1)
     place[rows] = np.arange(len(rows))
     reads, writes = traced.reads[place[traced.reads[:, 0]] >= 0], traced.writes[place[traced.writes[:, 0]] >= 0]
@@ -185,13 +185,13 @@ def part_of(traced: ReadsFrom, chosen: Numbers) -> ReadsFrom | None:
         writes=np.stack((place[writes[:, 0]], key[: len(writes)]), axis=1),
         reads=np.stack((place[reads[:, 0]], key[len(writes) :], source), axis=1),
         fixed=frozenset(at for at, key in enumerate(keys.tolist()) if key in traced.fixed),
-        oddities=tuple(
-            read._replace(reader=int(place[read.reader])) for read in traced.oddities if place[read.reader] >= 0
+        read_anomalies=tuple(
+            read._replace(reader=int(place[read.reader])) for read in traced.read_anomalies if place[read.reader] >= 0
         ),
     )
 
 
-def _counts(traced: ReadsFrom, inside: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
+def _effective(traced: ReadsFrom, inside: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
     """Return which transactions in `inside` took effect: the completed ones and, transitively, their sources."""
     reader, _, source = traced.reads[traced.reads[:, 2] >= 0].T
     counts = inside & traced.is_definite

@@ -15,20 +15,20 @@ from ...histories.columns import ABSENT, CODES
 from ...histories.event import Kind, Missing
 from ...histories.history import History
 from ...histories.values import PLAIN, Value
-from .columns import built, writes_of
+from .columns import build_reads_from, match_writes
 from .traced import INITIAL, Numbers, Outside, ReadsFrom
 
 _IS_WRITE: Final = {"r": False, ":r": False, "w": True, ":w": True}
 
 
-def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
+def infer_from_transactions(history: History, outside: Outside) -> ReadsFrom | None:
     """Return the reads-from relation in O(n log n), or None if the history needs the general algorithm.
 
     The general algorithm is needed for keys or values other than numbers, strings and null, for internally inconsistent
     transactions, and for reads that do not match exactly one final write.
     """
     columns, pairing = history.columns, history.pairing
-    if history.header.nil_read == "unknown" or [columns.actions[each] for each in _asked(history)] != ["txn"]:
+    if history.header.nil_read == "unknown" or [columns.actions[each] for each in _invoked_actions(history)] != ["txn"]:
         return None
     begins, ends = pairing.invocation, pairing.completion
     kind = np.where(ends == ABSENT, CODES[Kind.INFO], columns.kind[ends])
@@ -41,13 +41,13 @@ def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
     if steps is None:
         return None
     steps = steps.take(np.flatnonzero(steps.is_write | has_result[inside][steps.transaction]))
-    found = steps.of_others()
+    found = steps.external_steps()
     if found is None:
         return None
     first, final, reads = found
     is_initial = (steps.value[reads] == steps.initial) & (outside == "nothing")
     writes = np.flatnonzero(steps.is_write)
-    times, found_write = writes_of((steps.key[reads], steps.value[reads]), (steps.key[writes], steps.value[writes]))
+    times, found_write = match_writes((steps.key[reads], steps.value[reads]), (steps.key[writes], steps.value[writes]))
     if not np.all(times + is_initial == 1):
         return None
     write = writes[found_write[~is_initial]]
@@ -61,7 +61,7 @@ def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
     counts = is_ok.copy()
     counts[inside[writer]] = True
     first = first[counts[inside[steps.transaction[first]]]]
-    return built(
+    return build_reads_from(
         history,
         counts,
         is_ok,
@@ -71,7 +71,7 @@ def trace_transactions(history: History, outside: Outside) -> ReadsFrom | None:
     )
 
 
-def _asked(history: History) -> list[int]:
+def _invoked_actions(history: History) -> list[int]:
     """Return the codes of the invoked actions."""
     columns = history.columns
     return np.flatnonzero(np.bincount(columns.action[history.pairing.invocation])).tolist()
@@ -109,7 +109,7 @@ class _Steps:
         types = {type(initial), *map(type, map(keys, steps)), *map(type, map(step_value, steps))}
         if not types <= PLAIN or not {*map(kinds, steps)} <= _IS_WRITE.keys():
             return None
-        key_codes, value_codes = _coded(map(keys, steps)), _coded(chain([initial], map(step_value, steps)))
+        key_codes, value_codes = _intern(map(keys, steps)), _intern(chain([initial], map(step_value, steps)))
         return cls(
             transaction=np.repeat(np.arange(len(codes)), np.fromiter(map(len, transactions), np.int64, len(codes))),
             is_write=np.fromiter(map(_IS_WRITE.__getitem__, map(kinds, steps)), np.bool_, len(steps)),
@@ -129,7 +129,7 @@ class _Steps:
             self.initial,
         )
 
-    def of_others(self) -> tuple[Numbers, Numbers, Numbers] | None:
+    def external_steps(self) -> tuple[Numbers, Numbers, Numbers] | None:
         """Return the indices of the first writes, final writes and external reads per transaction and key.
 
         An external read is a read of a key that the transaction has not written yet. Returns None if a transaction
@@ -153,7 +153,7 @@ class _Steps:
         return np.sort(first), final, np.sort(by_group[~is_write & ~has_before])
 
 
-def _coded(names: Any) -> dict[Value, int]:
+def _intern(names: Any) -> dict[Value, int]:
     """Number the distinct names in order of first occurrence."""
     codes = dict.fromkeys(names, 0)
     for number, name in enumerate(codes):

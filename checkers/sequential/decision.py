@@ -13,21 +13,21 @@ from typing import Final
 
 from ...histories.history import History
 from ..causality import decision as causality
-from ..causality.oddities import odd
-from ..causality.witness import NoWitness
-from ..reads_from.excuses import excuse
-from ..reads_from.reading import findings, minimal_anomaly, not_applicable, proven
+from ..causality.read_anomalies import find_read_anomaly
+from ..causality.witness import InvalidWitness
+from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.inference import reads_from
+from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.traced import INITIAL, NotApplicable, Outside, ReadsFrom
-from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .deadlocks import involved, tell
-from .scheduling import Deadlock, Placeable, schedule
+from .explain_deadlocks import explain_deadlock, involved_rows
+from .scheduling import Deadlock, Transaction, schedule
 
 PER_KEY: Final = "sequential.per-key"
 
 
 @dataclass(frozen=True)
-class Serialisation:
+class Serialization:
     """The witness: one order of all transactions, or one per key, as transaction indices in `ReadsFrom`."""
 
     sequences: Sequence[Sequence[int]]
@@ -42,14 +42,14 @@ class Serialisation:
         """
         traced = reads_from(history, outside=self.outside)
         parts = list(_parts(traced, per_key=self.per_key))
-        if traced.oddities or [*map(sorted, self.sequences)] != [*map(sorted, parts)]:
-            raise NoWitness("the orders do not cover all operations, or a read matches no write")
+        if traced.read_anomalies or [*map(sorted, self.sequences)] != [*map(sorted, parts)]:
+            raise InvalidWitness("the orders do not cover all operations, or a read matches no write")
         for order, part in zip(self.sequences, parts, strict=True):
             done, held = set[int | None]({None}), dict[int, int]()
             for each in order:
                 previous, reads, writes = part[each]
                 if previous not in done or any(held.get(key, INITIAL) != source for key, source in reads):
-                    raise NoWitness(f"{each} is invalid at its position in the order")
+                    raise InvalidWitness(f"{each} is invalid at its position in the order")
                 done.add(each)
                 held |= dict.fromkeys(writes, each)
 
@@ -65,36 +65,38 @@ def decide(
     try:
         traced = reads_from(history, outside=outside)
     except NotApplicable as problem:
-        return {name: not_applicable(problem, history, **_about(name)) for name in ids}
+        return {name: not_applicable(problem, history, **_metadata(name)) for name in ids}
     return {name: _verdict(traced, name, outside, steps_max or 1_000_000 + 50 * len(traced)) for name in ids}
 
 
-def _about(name: str) -> dict[str, str]:
+def _metadata(name: str) -> dict[str, str]:
     return {"checker": "sequential-consistency", "consistency": name, "method": "search"}
 
 
 def _verdict(traced: ReadsFrom, name: str, outside: Outside, steps_max: int) -> Verdict:
-    metadata, per_key = findings(traced, **_about(name)), name == PER_KEY
-    search = partial(_orders, per_key=per_key, steps_max=steps_max)
+    metadata, per_key = verdict_metadata(traced, **_metadata(name)), name == PER_KEY
+    search = partial(_find_orders, per_key=per_key, steps_max=steps_max)
 
     def find_anomaly(part: ReadsFrom) -> Anomaly | None:
-        return odd(part) or (tell(part, found) if isinstance(found := search(part), Deadlock) else None)
+        return find_read_anomaly(part) or (
+            explain_deadlock(part, found) if isinstance(found := search(part), Deadlock) else None
+        )
 
-    anomaly = odd(traced)
+    anomaly = find_read_anomaly(traced)
     if anomaly is None:
         found = search(traced)
         if isinstance(found, list):
-            return proven(traced, Upheld(Serialisation(found, per_key, outside), **metadata))
-        if not per_key and (simpler := _refuting_less(traced, outside, steps_max)) is not None:
+            return unless_vacuous(traced, Upheld(Serialization(found, per_key, outside), **metadata))
+        if not per_key and (simpler := _find_weaker_anomaly(traced, outside, steps_max)) is not None:
             return Refuted(simpler, **metadata)
         if found is None:
             return Undecided(f"no order was found in {steps_max:,} steps; raise the limit with --steps", **metadata)
-        anomaly = minimal_anomaly(traced, involved(found), find_anomaly)
-    reason = excuse(traced, anomaly.history, outside, lambda other: find_anomaly(other) is None)
+        anomaly = minimal_anomaly(traced, involved_rows(found), find_anomaly)
+    reason = explaining_assumption(traced, anomaly.history, outside, lambda other: find_anomaly(other) is None)
     return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
 
-def _refuting_less(traced: ReadsFrom, outside: Outside, steps_max: int) -> Anomaly | None:
+def _find_weaker_anomaly(traced: ReadsFrom, outside: Outside, steps_max: int) -> Anomaly | None:
     """Return an anomaly of a weaker model, which is faster to find and simpler to explain."""
     (verdict,) = causality.decide(traced.history, ["causal.convergence"], outside=outside).values()
     if not isinstance(verdict, Refuted):
@@ -102,7 +104,7 @@ def _refuting_less(traced: ReadsFrom, outside: Outside, steps_max: int) -> Anoma
     return verdict.anomaly if isinstance(verdict, Refuted) else None
 
 
-def _orders(traced: ReadsFrom, *, per_key: bool, steps_max: int) -> list[list[int]] | Deadlock | None:
+def _find_orders(traced: ReadsFrom, *, per_key: bool, steps_max: int) -> list[list[int]] | Deadlock | None:
     """Return an order for each subhistory, a deadlock if one has no order, or None if the step limit was reached."""
     orders, is_open = [], False
     for part in _parts(traced, per_key=per_key):
@@ -114,7 +116,7 @@ def _orders(traced: ReadsFrom, *, per_key: bool, steps_max: int) -> list[list[in
     return None if is_open else orders
 
 
-def _parts(traced: ReadsFrom, *, per_key: bool) -> Iterator[Mapping[int, Placeable]]:
+def _parts(traced: ReadsFrom, *, per_key: bool) -> Iterator[Mapping[int, Transaction]]:
     """Yield each set of transactions that needs one order. Indeterminate ones precede nothing in their session."""
     parts: dict[int, dict[int, tuple[list[tuple[int, int]], list[int]]]] = defaultdict(
         lambda: defaultdict(lambda: ([], []))
@@ -130,4 +132,4 @@ def _parts(traced: ReadsFrom, *, per_key: bool) -> Iterator[Mapping[int, Placeab
             previous[each] = last.get(session[each])
             if is_definite[each]:
                 last[session[each]] = each
-        yield {each: Placeable(previous[each], *part[each]) for each in sorted(previous, key=ended.__getitem__)}
+        yield {each: Transaction(previous[each], *part[each]) for each in sorted(previous, key=ended.__getitem__)}

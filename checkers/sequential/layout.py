@@ -8,8 +8,8 @@ from functools import cached_property
 
 import numpy as np
 
+from ..causality.causal_order import CausalOrder
 from ..causality.order import Clocks
-from ..causality.past import CausalOrder
 from ..reads_from.traced import Numbers, ReadsFrom
 
 

@@ -21,7 +21,7 @@ from typing import Literal, NamedTuple
 from ..reads_from.traced import INITIAL
 
 
-class Placeable(NamedTuple):
+class Transaction(NamedTuple):
     """A transaction to schedule: its session predecessor, its reads as (key, writer), and its written keys."""
 
     previous: int | None
@@ -30,12 +30,12 @@ class Placeable(NamedTuple):
 
 
 class Dependency(NamedTuple):
-    """The reason why a transaction must follow at least one of `others`, assuming that it follows all of `supposed`."""
+    """The reason why a transaction must follow at least one of `others`, assuming that it follows all of `assumed`."""
 
     why: Literal["session", "read", "overwrite", "learned"]
     others: Sequence[int]
-    supposed: Sequence[int] = ()
-    lesson: Deadlock | None = None
+    assumed: Sequence[int] = ()
+    learned: Deadlock | None = None
 
 
 @dataclass(frozen=True, eq=False)
@@ -52,26 +52,26 @@ class Deadlock:
         found, seen = [self], {self}
         for each in found:
             for wait in each.waits.values():
-                if wait.lesson is not None and wait.lesson not in seen:
-                    seen.add(wait.lesson)
-                    found.append(wait.lesson)
+                if wait.learned is not None and wait.learned not in seen:
+                    seen.add(wait.learned)
+                    found.append(wait.learned)
         return sorted(found, key=lambda each: each.number)
 
 
-def schedule(transactions: Mapping[int, Placeable], steps_max: int) -> list[int] | Deadlock | None:
+def schedule(transactions: Mapping[int, Transaction], steps_max: int) -> list[int] | Deadlock | None:
     """Return a valid order, an unconditional deadlock, or None if the step limit was reached."""
-    return _Placing(transactions).run(steps_max)
+    return _Scheduler(transactions).run(steps_max)
 
 
-class _Placing:
-    def __init__(self, transactions: Mapping[int, Placeable]) -> None:
+class _Scheduler:
+    def __init__(self, transactions: Mapping[int, Transaction]) -> None:
         self.transactions, self.steps = transactions, 0
         self.placed: dict[int, int] = {INITIAL: 0}
         """The placed transactions in order, each with the length of the oldest-first prefix placed before it."""
         self.versions: dict[int, list[int]] = defaultdict(lambda: [INITIAL])
         self.readers: dict[tuple[int, int], dict[int, None]] = defaultdict(dict)
         """The unplaced readers of each (key, writer)."""
-        self.lessons: dict[int, list[Deadlock]] = defaultdict(list)
+        self.learned: dict[int, list[Deadlock]] = defaultdict(list)
         for each, transaction in reversed([*transactions.items()]):
             for read in transaction.reads:
                 self.readers[read][each] = None
@@ -90,7 +90,7 @@ class _Placing:
                 path |= {each: None, wait.others[0]: None}
             else:
                 path.clear()
-                found = self.untangle(each)
+                found = self.find_deadlock(each)
                 if not isinstance(found, Deadlock):
                     self.place(found, done)
                 elif found.early:
@@ -113,12 +113,12 @@ class _Placing:
             version = self.versions[key][-1]
             if (reader := self.reader(key, version, but=each)) is not None:
                 waits.append(Dependency("overwrite", (reader,), () if version == INITIAL else (version,)))
-        for learned in self.lessons.get(each, ()):
+        for learned in self.learned.get(each, ()):
             self.steps += 1
             others = [other for other in learned.early if other != each]
             if all(map(placed.__contains__, others)) and not any(map(placed.__contains__, learned.late)):
                 waits.append(Dependency("learned", learned.late, others, learned))
-        return min(waits, key=lambda wait: len(wait.supposed) + len(wait.others), default=None)
+        return min(waits, key=lambda wait: len(wait.assumed) + len(wait.others), default=None)
 
     def reader(self, key: int, version: int, *, but: int) -> int | None:
         """Return an unplaced reader of this version other than `but`, or None."""
@@ -128,7 +128,7 @@ class _Placing:
         readers |= dict.fromkeys(reversed(two))
         return next((each for each in two if each != but), None)
 
-    def untangle(self, first: int) -> int | Deadlock:
+    def find_deadlock(self, first: int) -> int | Deadlock:
         """Return a placeable transaction that `first` transitively waits for, or a deadlock if there is none."""
         waits, reached = dict[int, Dependency](), [first]
         for each in reached:
@@ -137,8 +137,8 @@ class _Placing:
                     return each
                 waits[each] = wait
                 reached.extend(wait.others)
-        early = sorted({other for wait in waits.values() for other in wait.supposed})
-        return Deadlock(waits, early, sorted(each for each, wait in waits.items() if wait.supposed), self.steps)
+        early = sorted({other for wait in waits.values() for other in wait.assumed})
+        return Deadlock(waits, early, sorted(each for each, wait in waits.items() if wait.assumed), self.steps)
 
     def place(self, each: int, done: int) -> None:
         self.placed[each] = done
@@ -150,7 +150,7 @@ class _Placing:
     def learn(self, deadlock: Deadlock) -> int:
         """Learn a deadlock, backtrack past its last early transaction, and return the length of the prefix still placed."""
         for each in deadlock.early:
-            self.lessons[each].append(deadlock)
+            self.learned[each].append(deadlock)
         while True:
             each, done = self.placed.popitem()
             for read in self.transactions[each].reads:

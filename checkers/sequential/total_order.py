@@ -8,11 +8,11 @@ from typing import TypeAlias
 
 from ...histories.trace import Note, Trace
 from ...histories.values import identity
-from ..causality.tell import at, name, tell
+from ..causality.explain_messages import format_message, format_note, format_time
 from ..runs.happens_before import HappensBefore, Posted
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 
-Showing: TypeAlias = dict[Hashable, Note]
+ShownOrder: TypeAlias = dict[Hashable, Note]
 """The first `shown` note of each message at one node, in order."""
 
 
@@ -22,14 +22,14 @@ class OneOrder:
     def check(self, trace: Trace, /) -> Verdict:
         """Return the verdict; a counterexample consists of two nodes and two messages."""
         order = HappensBefore(trace)
-        why = order.inapplicable or _unknown(trace, order)
+        why = order.inapplicable or _describe_unposted(trace, order)
         if why:
             return Undecided(reason=f"not applicable: {why}", checker="one-order")
         compared = 0
-        for here, there in combinations(_showings(trace), 2):
+        for here, there in combinations(_shown_orders(trace), 2):
             common = [note for key, note in here.items() if key in there]
             compared += len(common)
-            swapped = _swapped(common, there, order)
+            swapped = _find_inversion(common, there, order)
             if swapped is not None:
                 return self._refuted(order, here, there, *swapped)
         return Upheld(
@@ -39,17 +39,20 @@ class OneOrder:
         )
 
     @staticmethod
-    def _refuted(order: HappensBefore, here: Showing, there: Showing, first: Posted, second: Posted) -> Refuted:
+    def _refuted(order: HappensBefore, here: ShownOrder, there: ShownOrder, first: Posted, second: Posted) -> Refuted:
         shown = [
             showing[identity(post.message)]
             for showing, posts in ((here, (first, second)), (there, (second, first)))
             for post in posts
         ]
         lines = (
-            f"{tell(first.note)} {at(first.note)}",
-            f"{tell(second.note)} {at(second.note)}",
+            f"{format_note(first.note)} {format_time(first.note)}",
+            f"{format_note(second.note)} {format_time(second.note)}",
             f"Neither {first} nor {second} happened before the other",
-            *(f"{tell(before)} {at(before)} and then {after} {at(note)}" for before, note, after in _in_turn(shown)),
+            *(
+                f"{format_note(before)} {format_time(before)} and then {after} {format_time(note)}"
+                for before, note, after in _in_turn(shown)
+            ),
         )
         anomaly = Anomaly(kind="two-orders", story=lines, facts=(first.note, second.note, *shown))
         return Refuted(anomaly, checker="one-order", operations=len(order.posts))
@@ -57,23 +60,23 @@ class OneOrder:
 
 def _in_turn(shown: Sequence[Note]) -> list[tuple[Note, Note, str]]:
     """Return, for each of the two nodes, its two notes and the name of the second message."""
-    return [(shown[at], shown[at + 1], name(shown[at + 1].fact("message"))) for at in (0, 2)]
+    return [(shown[at], shown[at + 1], format_message(shown[at + 1].fact("message"))) for at in (0, 2)]
 
 
-def _unknown(trace: Trace, order: HappensBefore) -> str:
+def _describe_unposted(trace: Trace, order: HappensBefore) -> str:
     """Describe a message that was shown but never posted, or return "" if there is none."""
     unposted = next((note for note in trace.of_kind("shown") if order.post_of(note) is None), None)
-    return f"{tell(unposted)}, which was never posted" if unposted else ""
+    return f"{format_note(unposted)}, which was never posted" if unposted else ""
 
 
-def _showings(trace: Trace) -> list[Showing]:
-    found: dict[str, Showing] = {}
+def _shown_orders(trace: Trace) -> list[ShownOrder]:
+    found: dict[str, ShownOrder] = {}
     for note in trace.of_kind("shown"):
         found.setdefault(note.node, {}).setdefault(identity(note.fact("message")), note)
     return list(found.values())
 
 
-def _swapped(common: Sequence[Note], there: Showing, order: HappensBefore) -> tuple[Posted, Posted] | None:
+def _find_inversion(common: Sequence[Note], there: ShownOrder, order: HappensBefore) -> tuple[Posted, Posted] | None:
     """Return two concurrent messages that `common` and `there` show in opposite orders, or None."""
     place = {key: number for number, key in enumerate(there)}
     places = [place[identity(note.fact("message"))] for note in common]

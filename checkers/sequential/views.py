@@ -15,18 +15,18 @@ from functools import partial
 from typing import Any, Final
 
 from ...histories.history import History
-from ..causality import telling
-from ..causality.oddities import odd
-from ..causality.order import too_large
-from ..causality.past import CausalOrder
-from ..causality.patterns import Pattern, Patterns
-from ..reads_from.excuses import excuse
-from ..reads_from.reading import findings, minimal_anomaly, not_applicable, proven
+from ..causality import explain as telling
+from ..causality.causal_order import CausalOrder
+from ..causality.order import check_clock_size
+from ..causality.patterns import BadPattern, BadPatterns
+from ..causality.read_anomalies import find_read_anomaly
+from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.inference import reads_from
+from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, verdict_metadata
 from ..reads_from.traced import NotApplicable, Outside, ReadsFrom
-from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .search import SessionView, views
-from .telling import involved, prove, tell
+from .explain_views import explain_view, involved_rows, prove
+from .saturation import SessionView, views
 from .witness import Scope, ViewOrder, Views
 
 SCOPES: Final[dict[str, Scope]] = {"fifo.slow": "key", "fifo.pram": "writes", "causal.memory": "causes"}
@@ -51,11 +51,11 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     try:
         checker = _Checker(reads_from(history, outside=outside), outside)
     except NotApplicable as problem:
-        return {name: not_applicable(problem, history, **_about(name, SCOPES[name])) for name in ids}
+        return {name: not_applicable(problem, history, **_metadata(name, SCOPES[name])) for name in ids}
     return {name: checker.verdict(name) for name in ids}
 
 
-def _about(name: str, scope: Scope) -> dict[str, str]:
+def _metadata(name: str, scope: Scope) -> dict[str, str]:
     return {"checker": "views", "consistency": name, "method": _METHODS[scope]}
 
 
@@ -64,17 +64,17 @@ class _Checker:
 
     def __init__(self, traced: ReadsFrom, outside: Outside) -> None:
         self.traced, self.outside = traced, outside
-        self.patterns = Patterns(traced)
-        self.unexplained = odd(traced)
+        self.patterns = BadPatterns(traced)
+        self.read_anomaly = find_read_anomaly(traced)
         self.found: dict[Scope, Views | list[int]] = {}
 
     def verdict(self, name: str) -> Verdict:
         """Return the verdict for a model. Stronger models go first: their witnesses are found faster and imply it."""
         wanted = SCOPES[name]
-        metadata: dict[str, Any] = findings(self.traced, **_about(name, wanted))
-        if self.unexplained is not None:
-            return self._refuted(self.unexplained, wanted, metadata)
-        if (size := too_large(len(self.traced), self.patterns.past.chains)) is not None:
+        metadata: dict[str, Any] = verdict_metadata(self.traced, **_metadata(name, wanted))
+        if self.read_anomaly is not None:
+            return self._refuted(self.read_anomaly, wanted, metadata)
+        if (size := check_clock_size(len(self.traced), self.patterns.past.chains)) is not None:
             return Undecided(size, **metadata)
         rows: list[int] = []
         for scope in _STRONGEST_FIRST[: _STRONGEST_FIRST.index(wanted) + 1]:
@@ -82,46 +82,48 @@ class _Checker:
             if isinstance(found, Views):
                 inferred = sum(len(each.pairs) for each in found.views)
                 metadata["evidence"] |= {"views": len(found.views), "inferred": inferred}
-                return proven(self.traced, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=found))
+                return unless_vacuous(self.traced, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=found))
             rows = found
-        return self._refuted(minimal_anomaly(self.traced, rows, partial(_shown, wanted)), wanted, metadata)
+        return self._refuted(minimal_anomaly(self.traced, rows, partial(_find_anomaly, wanted)), wanted, metadata)
 
     def _refuted(self, anomaly: Anomaly, scope: Scope, metadata: dict[str, Any]) -> Verdict:
         """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""
-        reason = excuse(self.traced, anomaly.history, self.outside, lambda other: _shown(scope, other) is None)
+        reason = explaining_assumption(
+            self.traced, anomaly.history, self.outside, lambda other: _find_anomaly(scope, other) is None
+        )
         return Refuted(anomaly, **metadata) if reason is None else Undecided(reason, **metadata)
 
     def _search(self, scope: Scope) -> Views | list[int]:
         """Return an order for each view, or the transactions of a counterexample. The result is cached."""
         if scope not in self.found:
-            self.found[scope] = self._searched(scope)
+            self.found[scope] = self._search_uncached(scope)
         return self.found[scope]
 
-    def _searched(self, scope: Scope) -> Views | list[int]:
-        if (pattern := _pattern(self.patterns, scope)) is not None:
-            return telling.involved(self.traced, pattern)
+    def _search_uncached(self, scope: Scope) -> Views | list[int]:
+        if (pattern := _find_pattern(self.patterns, scope)) is not None:
+            return telling.involved_rows(self.traced, pattern)
         orders: list[ViewOrder] = []
         for view in _views(self.patterns.past, scope):
-            if view.clash is not None:
-                return involved(self.traced, prove(self.patterns.past, view, is_causal=scope == "causes"))
+            if view.conflict is not None:
+                return involved_rows(self.traced, prove(self.patterns.past, view, is_causal=scope == "causes"))
             orders.append(ViewOrder(view.reader, view.key, view.pairs[:, :2]))
         return Views(tuple(orders), scope, self.outside)
 
 
-def _shown(scope: Scope, traced: ReadsFrom) -> Anomaly | None:
+def _find_anomaly(scope: Scope, traced: ReadsFrom) -> Anomaly | None:
     """Return an anomaly that violates the model of this scope, or None."""
-    if (unexplained := odd(traced)) is not None:
+    if (unexplained := find_read_anomaly(traced)) is not None:
         return unexplained
-    patterns = Patterns(traced)
-    if (found := _pattern(patterns, scope)) is not None:
-        return telling.tell(traced, found)
-    view = next((view for view in _views(patterns.past, scope) if view.clash is not None), None)
+    patterns = BadPatterns(traced)
+    if (found := _find_pattern(patterns, scope)) is not None:
+        return telling.explain_pattern(traced, found)
+    view = next((view for view in _views(patterns.past, scope) if view.conflict is not None), None)
     if view is None:
         return None
-    return tell(traced, view, prove(patterns.past, view, is_causal=scope == "causes"))
+    return explain_view(traced, view, prove(patterns.past, view, is_causal=scope == "causes"))
 
 
-def _pattern(patterns: Patterns, scope: Scope) -> Pattern | None:
+def _find_pattern(patterns: BadPatterns, scope: Scope) -> BadPattern | None:
     """Return a bad pattern of weak causal consistency, which also violates causal memory and is simpler to explain."""
     return (patterns.circular or patterns.overwritten) if scope == "causes" else None
 

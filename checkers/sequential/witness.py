@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
 from ...histories.history import History
-from ..causality.witness import NoWitness
+from ..causality.witness import InvalidWitness
+from ..reads_from.inference import reads_from
 from ..reads_from.traced import INITIAL, Numbers, Outside, ReadsFrom
-from ..reads_from.tracing import reads_from
 
 Scope: TypeAlias = Literal["causes", "writes", "key"]
 """The contents of a view: the reader's causal past, the reader and all writes, or the latter for one key."""
@@ -57,8 +57,8 @@ class Views:
             InvalidWitness: An order is invalid, or a read is in no view.
         """
         frame = _Frame(reads_from(history, outside=self.outside), self.scope)
-        if frame.traced.oddities:
-            raise NoWitness("a read matches no write")
+        if frame.traced.read_anomalies:
+            raise InvalidWitness("a read matches no write")
         explained: set[tuple[int, int]] = set()
         for view in self.views:
             _replay(frame, view, frame.order(view))
@@ -66,7 +66,7 @@ class Views:
         for row, reads in frame.reads.items():
             for key, _ in reads:
                 if (row, key) not in explained:
-                    raise NoWitness(f"{row} reads key number {key} in no view")
+                    raise InvalidWitness(f"{row} reads key number {key} in no view")
 
 
 class _Frame:
@@ -147,20 +147,22 @@ def _replay(frame: _Frame, view: ViewOrder, order: tuple[int, ...]) -> None:
     own = frozenset(view.reader.tolist())
     place = {row: at for at, row in enumerate(order)}
     if len(place) < len(order) or not own <= place.keys():
-        raise NoWitness("an order repeats a transaction or lacks one of the reader's")
+        raise InvalidWitness("an order repeats a transaction or lacks one of the reader's")
     if frame.scope != "causes" and not all(row in place for row in frame.writers[view.key]):
-        raise NoWitness("an order lacks a write")
+        raise InvalidWitness("an order lacks a write")
     latest: dict[int, int] = {}
     furthest: dict[int, int] = {}
     for at, row in enumerate(order):
         session = frame.session[row]
         if frame.is_definite[row] and furthest.get(session, -1) > frame.position[row]:
-            raise NoWitness(f"{row} is ordered after a later transaction of its session")
+            raise InvalidWitness(f"{row} is ordered after a later transaction of its session")
         furthest[session] = max(furthest.get(session, -1), frame.position[row])
         if frame.scope == "causes" and any(place.get(cause, at) >= at for cause in frame.causes(row, view, own)):
-            raise NoWitness(f"{row} does not come after all of its causes")
+            raise InvalidWitness(f"{row} does not come after all of its causes")
         for key, source in frame.reads_of(row, view.key) if row in own else ():
             if latest.get(key, INITIAL) != source:
-                raise NoWitness(f"{row} reads {source}, and {latest.get(key, INITIAL)} is the last write before it")
+                raise InvalidWitness(
+                    f"{row} reads {source}, and {latest.get(key, INITIAL)} is the last write before it"
+                )
         for key in frame.writes.get(row, ()):
             latest[key] = row

@@ -10,20 +10,20 @@ from typing import Any, Final
 import numpy as np
 
 from ...histories.history import History
-from ..causality.oddities import odd
-from ..causality.order import too_large
-from ..causality.patterns import Patterns
+from ..causality.order import check_clock_size
+from ..causality.patterns import BadPatterns
+from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import CausalWitness
-from ..reads_from.excuses import excuse
-from ..reads_from.reading import findings, minimal_anomaly, not_applicable, proven, vacuous
-from ..reads_from.traced import NotApplicable, Outside, ReadsFrom, part_of
-from ..reads_from.tracing import reads_from
+from ..reads_from.assumptions import explaining_assumption
+from ..reads_from.inference import reads_from
+from ..reads_from.reading import minimal_anomaly, not_applicable, unless_vacuous, vacuous, verdict_metadata
+from ..reads_from.traced import NotApplicable, Outside, ReadsFrom, restrict
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .execution import LIMIT, Outcome, SessionClash, Visibility, explain
+from .execution import WRITE_PAIRS_MAX, AbstractExecution, Outcome, SessionConflict, find_execution
+from .explain import explain_conflict, involved_rows
+from .graph import SessionGraph
 from .guarantees import MODELS, Guarantees, Scope, combinations
-from .lists import TooMany
-from .steps import Steps
-from .telling import involved, tell
+from .lists import TooManyPairs
 from .vacuity import Vacuity
 from .witness import SessionWitness
 
@@ -39,55 +39,57 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     Raises:
         MalformedHistory: The events cannot be paired, or a transaction is not a list of reads and writes.
     """
-    checker = _judging(history, outside, LIMIT)
+    checker = _make_checker(history, outside, WRITE_PAIRS_MAX)
     return {name: _verdict(checker, *MODELS[name], history, name) for name in ids}
 
 
-def _judging(history: History, outside: Outside, limit: int) -> Judging | NotApplicable:
+def _make_checker(history: History, outside: Outside, limit: int) -> SessionChecker | NotApplicable:
     try:
-        return Judging(reads_from(history, outside=outside), outside=outside, limit=limit)
+        return SessionChecker(reads_from(history, outside=outside), outside=outside, limit=limit)
     except NotApplicable as problem:
         return problem
 
 
 def _verdict(
-    checker: Judging | NotApplicable, wanted: Guarantees, scope: Scope, history: History, consistency: str = ""
+    checker: SessionChecker | NotApplicable, wanted: Guarantees, scope: Scope, history: History, consistency: str = ""
 ) -> Verdict:
     metadata: dict[str, Any] = {"checker": "sessions", "consistency": consistency, "method": _METHOD}
     if isinstance(checker, NotApplicable):
         return not_applicable(checker, history, **metadata)
-    metadata = {**checker.findings, **metadata}
-    if checker.oddity is not None:
-        assumption = checker.excuse(wanted, scope, checker.oddity)
-        return Refuted(checker.oddity, **metadata) if assumption is None else Undecided(assumption, **metadata)
+    metadata = {**checker.metadata, **metadata}
+    if checker.read_anomaly is not None:
+        assumption = checker.explaining_assumption(wanted, scope, checker.read_anomaly)
+        return Refuted(checker.read_anomaly, **metadata) if assumption is None else Undecided(assumption, **metadata)
     if checker.causal is not None:
         return _upheld(checker, wanted, checker.causal, **{**metadata, "method": _CAUSAL})
     nodes = 4 * len(checker.traced)  # up to four for each transaction
-    if (size := too_large(nodes, len(checker.traced.sessions))) is not None:
+    if (size := check_clock_size(nodes, len(checker.traced.sessions))) is not None:
         return Undecided(size, **metadata)
     found = checker.outcome(wanted, scope)
-    if isinstance(found, TooMany):
+    if isinstance(found, TooManyPairs):
         return Undecided(str(found), **metadata)
-    if isinstance(found, SessionClash):
+    if isinstance(found, SessionConflict):
         fewest, anomaly = checker.smallest(wanted, scope, found)
-        if (assumption := checker.excuse(wanted, scope, anomaly)) is not None:
+        if (assumption := checker.explaining_assumption(wanted, scope, anomaly)) is not None:
             return Undecided(assumption, **metadata)
         metadata["evidence"] = {**metadata["evidence"], "refuted": list(fewest.names)}
         return Refuted(anomaly, **metadata)
     return _upheld(checker, wanted, SessionWitness(wanted, found), **metadata)
 
 
-def _upheld(checker: Judging, wanted: Guarantees, witness: CausalWitness | SessionWitness, **metadata: Any) -> Verdict:
+def _upheld(
+    checker: SessionChecker, wanted: Guarantees, witness: CausalWitness | SessionWitness, /, **metadata: Any
+) -> Verdict:
     """Return Upheld, or a vacuous verdict if no results of the reads could have violated the guarantees."""
     upheld = Upheld(witness=witness, **metadata)
-    if not checker.vacuity.has(wanted):
-        return proven(checker.traced, upheld)
-    found = proven(checker.traced, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
+    if not checker.vacuity.is_vacuous(wanted):
+        return unless_vacuous(checker.traced, upheld)
+    found = unless_vacuous(checker.traced, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
     why = "nothing was proven: the guarantee would hold whichever writes these reads had returned"
     return vacuous(found, why) if isinstance(found, Upheld) else found
 
 
-class Judging:
+class SessionChecker:
     """Checks one history against sets of session guarantees, reusing results between them.
 
     An execution that satisfies a set of guarantees satisfies its subsets, and a global arbitration order is also a
@@ -97,14 +99,14 @@ class Judging:
         limit: The maximum number of unordered pairs of writes to examine.
     """
 
-    def __init__(self, traced: ReadsFrom, *, outside: Outside, limit: int = LIMIT) -> None:
+    def __init__(self, traced: ReadsFrom, *, outside: Outside, limit: int = WRITE_PAIRS_MAX) -> None:
         self.traced, self.outside, self.limit = traced, outside, limit
-        self._told: dict[tuple[Guarantees, Scope], Anomaly] = {}
-        self._known: dict[tuple[Guarantees, Scope], Outcome | TooMany] = {}
+        self._anomalies: dict[tuple[Guarantees, Scope], Anomaly] = {}
+        self._known: dict[tuple[Guarantees, Scope], Outcome | TooManyPairs] = {}
 
     @cached_property
-    def steps(self) -> Steps:
-        return Steps(self.traced)
+    def steps(self) -> SessionGraph:
+        return SessionGraph(self.traced)
 
     @cached_property
     def causal(self) -> CausalWitness | None:
@@ -112,52 +114,52 @@ class Judging:
 
         It is tried first because it costs less than any single guarantee: O(n k) for n reads and writes in k sessions.
         """
-        patterns = Patterns(self.traced)
+        patterns = BadPatterns(self.traced)
         past = patterns.past
-        if too_large(len(self.traced), past.chains) is not None or patterns.past.causes.is_cyclic:
+        if check_clock_size(len(self.traced), past.chains) is not None or patterns.past.causes.is_cyclic:
             return None
         if past.is_overwritten.any() or patterns.arbitration.is_cyclic:
             return None
         return CausalWitness(patterns.arbitration.order, "arbitration", self.outside)
 
     @cached_property
-    def findings(self) -> Mapping[str, Any]:
+    def metadata(self) -> Mapping[str, Any]:
         """The keyword arguments common to all verdicts on the history."""
-        return findings(self.traced, checker="sessions", consistency="", method="")
+        return verdict_metadata(self.traced, checker="sessions", consistency="", method="")
 
     @cached_property
     def vacuity(self) -> Vacuity:
         return Vacuity(self.traced)
 
     @cached_property
-    def oddity(self) -> Anomaly | None:
+    def read_anomaly(self) -> Anomaly | None:
         """The first read anomaly, which violates every set of guarantees."""
-        return odd(self.traced)
+        return find_read_anomaly(self.traced)
 
-    def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooMany:
+    def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooManyPairs:
         """Check the guarantees, reusing an earlier result if possible. Requires a history without read anomalies."""
         for (known, where), found in self._known.items():
-            if isinstance(found, Visibility) and where in {scope, "global"} and wanted <= known:
+            if isinstance(found, AbstractExecution) and where in {scope, "global"} and wanted <= known:
                 return found
-            if isinstance(found, SessionClash) and where == scope and known <= wanted:
+            if isinstance(found, SessionConflict) and where == scope and known <= wanted:
                 return found
         try:
-            found = explain(self.steps, wanted, scope, limit=self.limit)
-        except TooMany as problem:
+            found = find_execution(self.steps, wanted, scope, limit=self.limit)
+        except TooManyPairs as problem:
             found = problem
         self._known[wanted, scope] = found
         return found
 
-    def fewest(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> tuple[Guarantees, SessionClash]:
+    def fewest(self, wanted: Guarantees, scope: Scope, found: SessionConflict) -> tuple[Guarantees, SessionConflict]:
         """Return the smallest violated subset of `wanted` and its conflict. `found` is the conflict of `wanted`."""
-        for fewer in combinations(weak=not (wanted.together or wanted.joined)):
+        for fewer in combinations(weak=not (wanted.strong_monotonic_writes or wanted.strong_writes_follow_reads)):
             if fewer <= wanted and fewer != wanted:
                 outcome = self.outcome(fewer, scope)
-                if isinstance(outcome, SessionClash):
+                if isinstance(outcome, SessionConflict):
                     return fewer, outcome
         return wanted, found
 
-    def smallest(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> tuple[Guarantees, Anomaly]:
+    def smallest(self, wanted: Guarantees, scope: Scope, found: SessionConflict) -> tuple[Guarantees, Anomaly]:
         """Return the smallest violated subset of `wanted` and a minimal anomaly. `found` is the conflict of `wanted`.
 
         If the counterexample still violates other guarantees after one operation is removed, that smaller one is used.
@@ -169,33 +171,35 @@ class Judging:
             np.isin(self.traced.invocations, anomaly.history.columns.index) & (self.traced.numbers >= 0)
         )
         for row in shown.tolist() if fewest != wanted else ():
-            rest = part_of(self.traced, shown[shown != row])
+            rest = restrict(self.traced, shown[shown != row])
             if rest is None:
                 continue
-            smaller = Judging(rest, outside=self.outside, limit=self.limit)
-            again = None if smaller.oddity else smaller.outcome(wanted, scope)
-            if isinstance(again, SessionClash):
+            smaller = SessionChecker(rest, outside=self.outside, limit=self.limit)
+            again = None if smaller.read_anomaly else smaller.outcome(wanted, scope)
+            if isinstance(again, SessionConflict):
                 return smaller.smallest(wanted, scope, again)
         return fewest, anomaly
 
-    def excuse(self, wanted: Guarantees, scope: Scope, anomaly: Anomaly) -> str | None:
+    def explaining_assumption(self, wanted: Guarantees, scope: Scope, anomaly: Anomaly) -> str | None:
         """Return the assumption that would explain the anomaly, or None (see `reads_from.assumptions`)."""
 
         def holds(other: ReadsFrom) -> bool:
-            return not other.oddities and isinstance(explain(Steps(other), wanted, scope, limit=self.limit), Visibility)
+            return not other.read_anomalies and isinstance(
+                find_execution(SessionGraph(other), wanted, scope, limit=self.limit), AbstractExecution
+            )
 
-        return excuse(self.traced, anomaly.history, self.outside, holds)
+        return explaining_assumption(self.traced, anomaly.history, self.outside, holds)
 
-    def anomaly(self, wanted: Guarantees, scope: Scope, found: SessionClash) -> Anomaly:
+    def anomaly(self, wanted: Guarantees, scope: Scope, found: SessionConflict) -> Anomaly:
         """Return the minimal anomaly for a conflict."""
 
         def find(part: ReadsFrom) -> Anomaly | None:
-            if part.oddities:
+            if part.read_anomalies:
                 return None
-            outcome = explain(Steps(part), wanted, scope, limit=self.limit)
-            return tell(part, outcome, wanted) if isinstance(outcome, SessionClash) else None
+            outcome = find_execution(SessionGraph(part), wanted, scope, limit=self.limit)
+            return explain_conflict(part, outcome, wanted) if isinstance(outcome, SessionConflict) else None
 
-        if (wanted, scope) not in self._told:
-            rows = involved(self.traced, found)
-            self._told[wanted, scope] = minimal_anomaly(self.traced, rows, find)
-        return self._told[wanted, scope]
+        if (wanted, scope) not in self._anomalies:
+            rows = involved_rows(self.traced, found)
+            self._anomalies[wanted, scope] = minimal_anomaly(self.traced, rows, find)
+        return self._anomalies[wanted, scope]

@@ -26,20 +26,20 @@ from ..causality.order import Precedence
 from ..causality.paths import Predecessors
 from ..reads_from.reading import Hop
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
+from .graph import EDGE_KINDS, GraphEdges, SessionGraph, concatenate_edges, edges
 from .guarantees import Guarantees, Scope
-from .lists import Sight, WriteLists
-from .steps import WHYS, StepEdges, Steps, edges, joined
+from .lists import VisibilityClocks, WriteLists
 
-LIMIT: Final = 4_000_000
+WRITE_PAIRS_MAX: Final = 4_000_000
 """Maximum number of pairs of writes to examine that session order leaves unordered."""
-_NOTHING: Final = np.zeros(0, dtype=np.int64)
+_EMPTY: Final = np.zeros(0, dtype=np.int64)
 
 
-Ways: TypeAlias = tuple[tuple[Hop, ...], ...]
+Paths: TypeAlias = tuple[tuple[Hop, ...], ...]
 
 
 @dataclass(frozen=True, eq=False)
-class SessionClash:
+class SessionConflict:
     """The reason why no valid execution exists. Its paths are computed on demand.
 
     Attributes:
@@ -47,11 +47,11 @@ class SessionClash:
         initial: The index of a read that returned the initial value although it saw a write, or -1.
     """
 
-    find: Callable[[], tuple[tuple[Hop, ...], Ways]]
+    find: Callable[[], tuple[tuple[Hop, ...], Paths]]
     initial: int = -1
 
     @cached_property
-    def _found(self) -> tuple[tuple[Hop, ...], Ways]:
+    def _found(self) -> tuple[tuple[Hop, ...], Paths]:
         return self.find()
 
     @property
@@ -60,115 +60,115 @@ class SessionClash:
         return self._found[0]
 
     @property
-    def seen(self) -> Ways:
+    def seen(self) -> Paths:
         """For each read that saw a write but did not return it, the visibility path from the write to the read."""
         return self._found[1]
 
 
 @dataclass(frozen=True, eq=False)
-class Visibility:
+class AbstractExecution:
     """An abstract execution that satisfies the guarantees.
 
     Attributes:
-        sight: The writes that each reader sees.
+        visibility: The writes that each reader sees.
         orders: Arbitration orders of the writing transactions: one in global scope, possibly several in local scope.
         readers: The transactions whose reads each order explains.
     """
 
-    sight: Sight
+    visibility: VisibilityClocks
     orders: tuple[Numbers, ...]
     readers: tuple[Numbers, ...]
 
 
-Outcome: TypeAlias = SessionClash | Visibility
+Outcome: TypeAlias = SessionConflict | AbstractExecution
 
 
-def explain(steps: Steps, wanted: Guarantees, scope: Scope, *, limit: int = LIMIT) -> Outcome:
+def find_execution(graph: SessionGraph, wanted: Guarantees, scope: Scope, *, limit: int = WRITE_PAIRS_MAX) -> Outcome:
     """Return a valid execution, or the conflict that rules one out.
 
     Raises:
         TooManyPairs: More than `limit` pairs of writes are unordered by session order.
     """
-    visible = steps.visible(wanted)
-    precedence = Precedence(steps.size, [(visible.before, visible.after)])
+    visible = graph.visible(wanted)
+    precedence = Precedence(graph.size, [(visible.before, visible.after)])
     if precedence.is_cyclic:
-        return SessionClash(partial(_cycle, steps, visible, visible, precedence.order, steps.row))
-    sight = Sight(steps, wanted, precedence)
-    found = _passed_over(sight, limit)
-    return _arbitrate(sight, visible, found, scope)
+        return SessionConflict(partial(_cycle, graph, visible, visible, precedence.order, graph.row))
+    visibility = VisibilityClocks(graph, wanted, precedence)
+    found = _find_constraints(visibility, limit)
+    return _arbitrate(visibility, visible, found, scope)
 
 
 @dataclass(frozen=True, eq=False)
-class _Found:
+class _Constraints:
     """Conflict edges, and auxiliary nodes that represent prefixes of write lists."""
 
-    conflicts: StepEdges
-    beginnings: StepEdges
+    conflicts: GraphEdges
+    prefixes: GraphEdges
     row: Numbers
 
 
-def _passed_over(sight: Sight, limit: int) -> _Found:
-    steps = sight.steps
-    node = steps.writers.node
-    read, member = sight.beside()
-    conflicts, beginnings, rows = [_to_source(sight, node[member], read)], list[StepEdges](), [steps.row]
-    first = steps.size
-    for lists in sight.lists():
-        passed = sight.passed_over(lists, limit)
-        conflicts.append(_to_source(sight, node[lists.member[passed.single]], passed.single_read))
-        conflicts.append(_to_source(sight, first + passed.prefix, passed.prefix_read))
+def _find_constraints(visibility: VisibilityClocks, limit: int) -> _Constraints:
+    graph = visibility.steps
+    node = graph.writers.node
+    read, member = visibility.sibling_sources()
+    conflicts, prefixes, rows = [_to_source(visibility, node[member], read)], list[GraphEdges](), [graph.row]
+    first = graph.size
+    for lists in visibility.lists():
+        conflicting = visibility.conflicting_writes(lists, limit)
+        conflicts.append(_to_source(visibility, node[lists.member[conflicting.single]], conflicting.single_read))
+        conflicts.append(_to_source(visibility, first + conflicting.prefix, conflicting.prefix_read))
         if not lists.is_ordered:
-            beginnings.append(_beginnings(lists, node, first))
+            prefixes.append(_prefix_edges(lists, node, first))
             rows.append(lists.member)
             first += lists.size
-    nothing = edges(_NOTHING, _NOTHING, "prefix")
-    return _Found(joined(*conflicts), joined(nothing, *beginnings), np.concatenate(rows))
+    nothing = edges(_EMPTY, _EMPTY, "prefix")
+    return _Constraints(concatenate_edges(*conflicts), concatenate_edges(nothing, *prefixes), np.concatenate(rows))
 
 
-def _to_source(sight: Sight, before: Numbers, read: Numbers) -> StepEdges:
+def _to_source(visibility: VisibilityClocks, before: Numbers, read: Numbers) -> GraphEdges:
     """Return edges from conflicting writes to the write that each read returned, or to -1 for the initial value."""
-    source = sight.traced.reads[read, 2]
-    after = np.where(source == INITIAL, -1, sight.steps.writers.node[np.maximum(source, 0)])
+    source = visibility.traced.reads[read, 2]
+    after = np.where(source == INITIAL, -1, visibility.steps.writers.node[np.maximum(source, 0)])
     return edges(before, after, "conflict", read)
 
 
-def _beginnings(lists: WriteLists, node: Numbers, first: int) -> StepEdges:
+def _prefix_edges(lists: WriteLists, node: Numbers, first: int) -> GraphEdges:
     here = first + np.arange(lists.size)
     continues = np.ones(lists.size, dtype=np.bool_)
     continues[lists.begin] = False
-    return joined(
+    return concatenate_edges(
         edges(node[lists.member], here, "conflict"),
         edges(np.where(continues, here - 1, -1), here, "conflict"),
     )
 
 
-def _arbitrate(sight: Sight, visible: StepEdges, found: _Found, scope: Scope) -> Outcome:
+def _arbitrate(visibility: VisibilityClocks, visible: GraphEdges, found: _Constraints, scope: Scope) -> Outcome:
     """Find an arbitration order that satisfies all conflict edges, either globally or for each session."""
-    steps, traced = sight.steps, sight.traced
-    demanded = joined(visible, steps.arbitrated(sight.wanted), found.beginnings)
+    graph, traced = visibility.steps, visibility.traced
+    required = concatenate_edges(visible, graph.arbitrated(visibility.wanted), found.prefixes)
     is_initial = found.conflicts.after < 0
     if is_initial.any():
         at = int(np.flatnonzero(is_initial)[np.argmin(found.conflicts.read[is_initial])])
         read, row = int(found.conflicts.read[at]), int(found.row[found.conflicts.before[at]])
-        return SessionClash(partial(_overlooked, steps, visible, row, read), read)
+        return SessionConflict(partial(_missed_write, graph, visible, row, read), read)
     reader = traced.reads[found.conflicts.read, 0]
-    todo = [steps.readers.rows] if scope == "global" else _by_session(traced, steps.readers.rows)
+    todo = [graph.readers.rows] if scope == "global" else _by_session(traced, graph.readers.rows)
     orders, explained = list[Numbers](), list[Numbers]()
     while todo:
         readers = todo.pop()
         part = np.isin(reader, readers)
-        chosen = joined(demanded, StepEdges(*(column[part] for column in found.conflicts)))
+        chosen = concatenate_edges(required, GraphEdges(*(column[part] for column in found.conflicts)))
         precedence = Precedence(len(found.row), [(chosen.before, chosen.after)])
         order = precedence.order
         if precedence.is_cyclic:
             if scope == "local" and (views := _views(traced, readers)):
                 todo += views
                 continue
-            return SessionClash(partial(_cycle, steps, visible, chosen, order, found.row))
-        nodes = order[np.isin(order, steps.writers.node[steps.writers.rows])]
-        orders.append(steps.row[nodes])
+            return SessionConflict(partial(_cycle, graph, visible, chosen, order, found.row))
+        nodes = order[np.isin(order, graph.writers.node[graph.writers.rows])]
+        orders.append(graph.row[nodes])
         explained.append(readers)
-    return Visibility(sight, tuple(orders), tuple(explained))
+    return AbstractExecution(visibility, tuple(orders), tuple(explained))
 
 
 def _by_session(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
@@ -192,34 +192,40 @@ def _views(traced: ReadsFrom, readers: Numbers) -> list[Numbers]:
 
 
 def _cycle(
-    steps: Steps, visible: StepEdges, chosen: StepEdges, order: Numbers, row: Numbers
-) -> tuple[tuple[Hop, ...], Ways]:
+    graph: SessionGraph, visible: GraphEdges, chosen: GraphEdges, order: Numbers, row: Numbers
+) -> tuple[tuple[Hop, ...], Paths]:
     """Return a short cycle in `chosen`, and the visibility path of each conflicting write in it."""
     cycle = Predecessors(len(row), chosen.before, chosen.after).cycle(order)
-    hops = tuple(_hops(steps, chosen, cycle, row))
-    predecessors = Predecessors(steps.size, visible.before, visible.after)
-    seen = (_way(steps, visible, predecessors, hop.before, hop.read) for hop in hops if hop.why == "conflict")
+    hops = tuple(_hops(graph, chosen, cycle, row))
+    predecessors = Predecessors(graph.size, visible.before, visible.after)
+    seen = (
+        _visibility_path(graph, visible, predecessors, hop.before, hop.read) for hop in hops if hop.kind == "conflict"
+    )
     return hops, tuple(dict.fromkeys(seen))
 
 
-def _overlooked(steps: Steps, visible: StepEdges, writer: int, read: int) -> tuple[tuple[Hop, ...], Ways]:
+def _missed_write(graph: SessionGraph, visible: GraphEdges, writer: int, read: int) -> tuple[tuple[Hop, ...], Paths]:
     """Return an empty cycle, and the visibility path from a write to a read of the initial value."""
-    return (), (_way(steps, visible, Predecessors(steps.size, visible.before, visible.after), writer, read),)
+    return (), (
+        _visibility_path(graph, visible, Predecessors(graph.size, visible.before, visible.after), writer, read),
+    )
 
 
-def _way(steps: Steps, visible: StepEdges, predecessors: Predecessors, writer: int, read: int) -> tuple[Hop, ...]:
+def _visibility_path(
+    graph: SessionGraph, visible: GraphEdges, predecessors: Predecessors, writer: int, read: int
+) -> tuple[Hop, ...]:
     """Return a shortest visibility path from a write to a read that did not return it."""
-    begin, end = int(steps.writers.node[writer]), int(steps.readers.node[steps.traced.reads[read, 0]])
+    begin, end = int(graph.writers.node[writer]), int(graph.readers.node[graph.traced.reads[read, 0]])
     path = predecessors.path(begin, end)
     if path is None:
         raise ValueError("a conflicting write must be visible to the read")
-    return tuple(_hops(steps, visible, path, steps.row))
+    return tuple(_hops(graph, visible, path, graph.row))
 
 
-def _hops(steps: Steps, chosen: StepEdges, path: list[int], row: Numbers) -> list[Hop]:
+def _hops(graph: SessionGraph, chosen: GraphEdges, path: list[int], row: Numbers) -> list[Hop]:
     """Convert a path or cycle of graph edges into edges between transactions, skipping auxiliary nodes."""
     is_own = np.zeros(len(row), dtype=np.bool_)
-    for nodes in (steps.readers, steps.writers):
+    for nodes in (graph.readers, graph.writers):
         is_own[nodes.node[nodes.rows]] = True
     turn = next((at for at, edge in enumerate(path) if is_own[chosen.before[edge]]), 0)
     hops, begin = [], -1
@@ -228,6 +234,6 @@ def _hops(steps: Steps, chosen: StepEdges, path: list[int], row: Numbers) -> lis
         if is_own[before]:
             begin = int(row[before])
         if is_own[after]:
-            why = WHYS[int(chosen.why[edge])]
+            why = EDGE_KINDS[int(chosen.why[edge])]
             hops.append(Hop(begin, int(row[after]), why, int(chosen.read[edge])))
     return hops

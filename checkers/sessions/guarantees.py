@@ -24,28 +24,38 @@ class Guarantees:
         strong_writes_follow_reads: In addition, a read that sees the write sees those writes.
     """
 
-    own: bool = False
-    carry: bool = False
-    ordered: bool = False
-    together: bool = False
-    following: bool = False
-    joined: bool = False
+    read_your_writes: bool = False
+    monotonic_reads: bool = False
+    monotonic_writes: bool = False
+    strong_monotonic_writes: bool = False
+    writes_follow_reads: bool = False
+    strong_writes_follow_reads: bool = False
 
     def __le__(self, other: Guarantees) -> bool:
         """Return whether `other` includes all of these guarantees."""
         return all(not mine or its for mine, its in zip(self._flags(), other._flags(), strict=True))
 
     def _flags(self) -> tuple[bool, ...]:
-        return self.own, self.carry, self.ordered, self.together, self.following, self.joined
+        return (
+            self.read_your_writes,
+            self.monotonic_reads,
+            self.monotonic_writes,
+            self.strong_monotonic_writes,
+            self.writes_follow_reads,
+            self.strong_writes_follow_reads,
+        )
 
     @property
     def names(self) -> tuple[str, ...]:
         """The names of the guarantees. A strong form replaces its weak form."""
         named = (
-            (self.own, "read-your-writes"),
-            (self.carry, "monotonic-reads"),
-            (self.ordered, "monotonic-writes" if self.together else "monotonic-writes.weak"),
-            (self.following, "writes-follow-reads" if self.joined else "writes-follow-reads.weak"),
+            (self.read_your_writes, "read-your-writes"),
+            (self.monotonic_reads, "monotonic-reads"),
+            (self.monotonic_writes, "monotonic-writes" if self.strong_monotonic_writes else "monotonic-writes.weak"),
+            (
+                self.writes_follow_reads,
+                "writes-follow-reads" if self.strong_writes_follow_reads else "writes-follow-reads.weak",
+            ),
         )
         return tuple(name for is_required, name in named if is_required)
 
@@ -57,16 +67,25 @@ def combinations(*, weak: bool = False) -> Iterator[Guarantees]:
         yield Guarantees(own, carry, writes, writes and not weak, follow, follow and not weak)
 
 
-THREE: Final = Guarantees(own=True, carry=True, ordered=True, together=True)
-FOUR: Final = Guarantees(own=True, carry=True, ordered=True, together=True, following=True, joined=True)
+THREE: Final = Guarantees(
+    read_your_writes=True, monotonic_reads=True, monotonic_writes=True, strong_monotonic_writes=True
+)
+FOUR: Final = Guarantees(
+    read_your_writes=True,
+    monotonic_reads=True,
+    monotonic_writes=True,
+    strong_monotonic_writes=True,
+    writes_follow_reads=True,
+    strong_writes_follow_reads=True,
+)
 
 MODELS: Final[dict[str, tuple[Guarantees, Scope]]] = {
-    "session.read-your-writes": (Guarantees(own=True), "global"),
-    "session.monotonic-reads": (Guarantees(carry=True), "global"),
-    "session.monotonic-writes.weak": (Guarantees(ordered=True), "global"),
-    "session.monotonic-writes": (Guarantees(ordered=True, together=True), "global"),
-    "session.writes-follow-reads.weak": (Guarantees(following=True), "global"),
-    "session.writes-follow-reads": (Guarantees(following=True, joined=True), "global"),
+    "session.read-your-writes": (Guarantees(read_your_writes=True), "global"),
+    "session.monotonic-reads": (Guarantees(monotonic_reads=True), "global"),
+    "session.monotonic-writes.weak": (Guarantees(monotonic_writes=True), "global"),
+    "session.monotonic-writes": (Guarantees(monotonic_writes=True, strong_monotonic_writes=True), "global"),
+    "session.writes-follow-reads.weak": (Guarantees(writes_follow_reads=True), "global"),
+    "session.writes-follow-reads": (Guarantees(writes_follow_reads=True, strong_writes_follow_reads=True), "global"),
     "session.three.local": (THREE, "local"),
     "session.three.global": (THREE, "global"),
     "session.four.local": (FOUR, "local"),

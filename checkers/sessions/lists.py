@@ -15,11 +15,11 @@ import numpy as np
 
 from ..causality.order import Precedence
 from ..reads_from.traced import INITIAL, Numbers
+from .graph import SessionGraph, lanes
 from .guarantees import Guarantees
-from .steps import Steps, lanes
 
 
-class PassedOver(NamedTuple):
+class ConflictingWrites(NamedTuple):
     """Writes that reads saw but did not return, as (read, list position): single writes, and whole prefixes."""
 
     single_read: Numbers
@@ -28,7 +28,7 @@ class PassedOver(NamedTuple):
     prefix: Numbers
 
 
-class TooMany(Exception):
+class TooManyPairs(Exception):
     """The number of pairs of writes to examine exceeds the limit."""
 
 
@@ -78,26 +78,26 @@ class WriteLists:
         return np.where(is_there, by_cell[at], self.size)
 
 
-class Sight:
+class VisibilityClocks:
     """The visibility relation as vector clocks. Each session has two chains: its reads and its writes.
 
     Attributes:
         limits: For each reader node and chain, the session position before which everything is visible.
     """
 
-    def __init__(self, steps: Steps, wanted: Guarantees, visible: Precedence) -> None:
+    def __init__(self, steps: SessionGraph, wanted: Guarantees, visible: Precedence) -> None:
         traced = steps.traced
         self.steps, self.traced, self.wanted = steps, traced, wanted
         _, column, count = lanes(traced)
         self.lanes: Final = count
         chain, place = np.full(steps.size, 2 * self.lanes), np.zeros(steps.size, dtype=np.int64)
         for first, selected in ((0, steps.readers), (self.lanes, steps.writers)):
-            chain[selected.sums] = first + column[selected.sum_rows]
-            place[selected.sums] = traced.position[selected.sum_rows]
+            chain[selected.prefixes] = first + column[selected.prefix_rows]
+            place[selected.prefixes] = traced.position[selected.prefix_rows]
         alone = steps.readers.rows[~traced.is_definite[steps.readers.rows]]
         chain[steps.readers.node[alone]], place[steps.readers.node[alone]] = column[alone], traced.position[alone]
-        if wanted.together:  # seeing a write implies seeing its session's earlier writes
-            rows = steps.writers.sum_rows
+        if wanted.strong_monotonic_writes:  # seeing a write implies seeing its session's earlier writes
+            rows = steps.writers.prefix_rows
             nodes = steps.writers.node[rows]
             chain[nodes], place[nodes] = self.lanes + column[rows], traced.position[rows]
         self._column = column
@@ -112,11 +112,11 @@ class Sight:
         of = traced.is_definite[writer]
         written = _lists(
             key[of], self.lanes + self._column[writer[of]], traced.position[writer[of]], writer[of],
-            is_ordered=self.wanted.ordered,
+            is_ordered=self.wanted.monotonic_writes,
         )  # fmt: skip
         reader, _, source = traced.reads.T
         used = source != INITIAL
-        if self.wanted.together:  # completed writes are already visible through the first lists
+        if self.wanted.strong_monotonic_writes:  # completed writes are already visible through the first lists
             used &= ~traced.is_definite[source]
         read, keys = self._keys_of(np.flatnonzero(used))
         seen = _lists(
@@ -133,7 +133,7 @@ class Sight:
         at, owner = _spans(first, beyond)
         return reads[owner], key[by_writer[at]]
 
-    def beside(self) -> tuple[Numbers, Numbers]:
+    def sibling_sources(self) -> tuple[Numbers, Numbers]:
         """Pair each read with the other sources of its transaction that also wrote the read's key."""
         reader, key, source = self.traced.reads.T
         counts = np.bincount(reader, minlength=len(self.traced))
@@ -150,7 +150,7 @@ class Sight:
         selected = (member != source[read]) & (member != reader[read])
         return read[selected], member[selected]
 
-    def passed_over(self, lists: WriteLists, limit: int) -> PassedOver:
+    def conflicting_writes(self, lists: WriteLists, limit: int) -> ConflictingWrites:
         """Return the listed writes that reads saw but did not return. O(reads sessions log n), plus single writes.
 
         Raises:
@@ -161,7 +161,7 @@ class Sight:
         first, beyond = (np.searchsorted(lists.key, key, side=side) for side in ("left", "right"))
         stride = int(self.traced.position.max(initial=0)) + 2
         sought = lists.group * stride + lists.at
-        found = [PassedOver(*np.zeros((4, 0), dtype=np.int64))]
+        found = [ConflictingWrites(*np.zeros((4, 0), dtype=np.int64))]
         for step in range(int((beyond - first).max(initial=0))):
             read = np.flatnonzero(first + step < beyond)
             group = first[read] + step
@@ -171,9 +171,9 @@ class Sight:
             pick = self._last if lists.is_ordered else self._all
             found.append(pick(lists, by_key[read[some]], group[some], end[some], limit))
             limit -= len(found[-1].single)
-        return PassedOver(*map(np.concatenate, zip(*found, strict=True)))
+        return ConflictingWrites(*map(np.concatenate, zip(*found, strict=True)))
 
-    def _last(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:  # noqa: ARG002  # same signature as _all
+    def _last(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> ConflictingWrites:  # noqa: ARG002  # same signature as _all
         """Return the last visible write of each ordered list, because the others precede it."""
         reader, _, source = self.traced.reads[read].T
         at = end - 1
@@ -181,9 +181,9 @@ class Sight:
         nothing = np.zeros(0, dtype=np.int64)
         selected = at >= lists.begin[group]
         selected &= lists.member[np.maximum(at, 0)] != source
-        return PassedOver(read[selected], at[selected], nothing, nothing)
+        return ConflictingWrites(read[selected], at[selected], nothing, nothing)
 
-    def _all(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> PassedOver:
+    def _all(self, lists: WriteLists, read: Numbers, group: Numbers, end: Numbers, limit: int) -> ConflictingWrites:
         """Return all visible writes except the returned one and the reader's own, as a prefix and single writes."""
         reader, _, source = self.traced.reads[read].T
         begin = lists.begin[group]
@@ -197,11 +197,11 @@ class Sight:
         middle, last = (np.minimum(low + 1, end), high), (np.minimum(high + 1, end), end)
         counted = int(np.maximum(middle[1] - middle[0], 0).sum() + np.maximum(last[1] - last[0], 0).sum())
         if counted > limit:
-            raise TooMany(f"more than {limit} pairs of writes are unordered by session order")
+            raise TooManyPairs(f"more than {limit} pairs of writes are unordered by session order")
         single, owner = (
             np.concatenate(pair) for pair in zip(_spans(*middle), _spans(*last), strict=True)
         )  # fmt: skip
-        return PassedOver(read[owner], single, read[prefix], low[prefix] - 1)
+        return ConflictingWrites(read[owner], single, read[prefix], low[prefix] - 1)
 
 
 def _lists(key: Numbers, chain: Numbers, at: Numbers, member: Numbers, *, is_ordered: bool) -> WriteLists:

@@ -32,15 +32,15 @@ class Vacuity:
     def __init__(self, traced: ReadsFrom) -> None:
         self.traced = traced
 
-    def has(self, wanted: Guarantees) -> bool:
+    def is_vacuous(self, wanted: Guarantees) -> bool:
         """Return whether `wanted` is a single guarantee that these reads could not have violated. O(n log n)."""
         if len(wanted.names) != 1 or self._has_several:
             return False
-        if wanted.own:
+        if wanted.read_your_writes:
             return not self._rereads
-        if wanted.carry:
+        if wanted.monotonic_reads:
             return not self._reads_twice
-        return wanted.ordered or not (self._reads_and_writes or self._keys_have_cycle)
+        return wanted.monotonic_writes or not (self._reads_and_writes or self._keys_have_cycle)
 
     @cached_property
     def _has_several(self) -> bool:

@@ -10,9 +10,9 @@ import numpy.typing as npt
 
 from ...histories.history import History
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
-from .execution import Visibility
+from .execution import AbstractExecution
+from .graph import lanes
 from .guarantees import Guarantees
-from .steps import lanes
 
 Limits = npt.NDArray[np.int32]
 
@@ -26,11 +26,11 @@ class SessionWitness:
 
     Attributes:
         wanted: The guarantees that hold.
-        explanation: The visibility and arbitration relations, which may satisfy more guarantees than `wanted`.
+        execution: The visibility and arbitration relations, which may satisfy more guarantees than `wanted`.
     """
 
     wanted: Guarantees
-    explanation: Visibility
+    execution: AbstractExecution
 
     def recheck(self, history: History) -> None:
         """Validate the execution against the definitions. O(n k²) for n reads and writes in k sessions.
@@ -38,17 +38,17 @@ class SessionWitness:
         Raises:
             ValueError: The execution does not satisfy the guarantees for this history.
         """
-        sight = self.explanation.sight
-        if history is not sight.traced.history and history != sight.traced.history:
+        visibility = self.execution.visibility
+        if history is not visibility.traced.history and history != visibility.traced.history:
             raise ValueError("the witness belongs to another history")
-        table = _Table(sight.traced, sight.limits)
+        table = _Table(visibility.traced, visibility.limits)
         table.check_visibility(self.wanted)
-        for order, readers in zip(self.explanation.orders, self.explanation.readers, strict=True):
+        for order, readers in zip(self.execution.orders, self.execution.readers, strict=True):
             table.check_order(self.wanted, order, readers)
-        table.check_scopes(self.explanation.readers)
+        table.check_scopes(self.execution.readers)
 
 
-def _demand(holds: bool, what: str) -> None:  # noqa: FBT001  # like assert
+def _require(holds: bool, what: str) -> None:  # noqa: FBT001  # like assert
     if not holds:
         raise ValueError(f"invalid witness: {what}")
 
@@ -86,21 +86,21 @@ class _Table:
         """Check that visibility is closed under the rules of the guarantees."""
         for session in range(self.lanes):
             here = self._here(self.readers, session)
-            if wanted.own:
+            if wanted.read_your_writes:
                 self._sees_before(here, self.writers_of[session], self.lanes + session, "read-your-writes")
-            if wanted.carry:
+            if wanted.monotonic_reads:
                 self._sees_before(here, self.readers_of[session], session, "monotonic reads")
                 self._covers(
                     here, self._seen_by(session), self._count(self.readers_of[session], self.traced.position[here])
                 )
-        if wanted.together or wanted.joined:
+        if wanted.strong_monotonic_writes or wanted.strong_writes_follow_reads:
             self._check_writes(self._needs(wanted))
 
     def _sees_before(self, rows: Numbers, members: Numbers, column: int, what: str) -> None:
         count = self._count(members, self.traced.position[rows])
         some = count > 0
         last = self.traced.position[members[count[some] - 1]]
-        _demand(bool(np.all(self.limits[self.row_of[rows[some]], column] > last)), what)
+        _require(bool(np.all(self.limits[self.row_of[rows[some]], column] > last)), what)
 
     def _seen_by(self, session: int) -> Limits:
         """Return the cumulative visibility of each prefix of a session's reads."""
@@ -111,7 +111,7 @@ class _Table:
         """Check that each row sees everything that the first `count` members see."""
         some = count > 0
         holds = bool(np.all(self.limits[self.row_of[rows[some]]] >= sums[count[some] - 1]))
-        _demand(holds, "visibility is not closed under the guarantees")
+        _require(holds, "visibility is not closed under the guarantees")
 
     def _needs(self, wanted: Guarantees) -> Limits:
         """Return, for each writing transaction, the prefixes that must be visible wherever it is visible."""
@@ -120,8 +120,8 @@ class _Table:
         for session in range(self.lanes):
             here = self._here(writers, session)
             for is_wanted, members, column in (
-                (wanted.joined, self.readers_of[session], session),
-                (wanted.together, self.writers_of[session], self.lanes + session),
+                (wanted.strong_writes_follow_reads, self.readers_of[session], session),
+                (wanted.strong_monotonic_writes, self.writers_of[session], self.lanes + session),
             ):
                 if is_wanted:
                     count = self._count(members, self.traced.position[here])
@@ -129,7 +129,7 @@ class _Table:
                     if column == session:
                         need[some] = np.maximum(need[some], self._seen_by(session)[last])
                     need[some, column] = np.maximum(need[some, column], self.traced.position[members[last]] + 1)
-        if wanted.joined:  # a write also depends on its own transaction's reads
+        if wanted.strong_writes_follow_reads:  # a write also depends on its own transaction's reads
             both = np.intersect1d(writers, self.readers)
             need[both] = np.maximum(need[both], self.limits[self.row_of[both]])
             lane = self.lane[both]
@@ -141,7 +141,7 @@ class _Table:
         of_reader = np.zeros_like(self.limits)
         reader, _, source = self.traced.reads[self.traced.reads[:, 2] != INITIAL].T
         np.maximum.at(of_reader, self.row_of[reader], need[source])
-        _demand(
+        _require(
             bool(np.all(self.limits >= of_reader)), "a read does not see the dependencies of the write that it returned"
         )
         for session in range(self.lanes):
@@ -163,31 +163,31 @@ class _Table:
             if len(mine) and not self.traced.is_definite[mine[0]]:
                 earlier = by_lane.get(int(self.column[mine[0]]), mine[:0])
                 mine = np.append(earlier[self.traced.position[earlier] < self.traced.position[mine[0]]], mine)
-            _demand(any(np.all(np.isin(mine, readers)) for readers in explained), f"no order explains lane {lane}")
+            _require(any(np.all(np.isin(mine, readers)) for readers in explained), f"no order explains lane {lane}")
 
     def check_order(self, wanted: Guarantees, order: Numbers, readers: Numbers) -> None:
         """Check that an arbitration order satisfies the guarantees and explains the reads of `readers`."""
         writers = np.unique(self.traced.writes[:, 0])
-        _demand(np.array_equal(np.sort(order), writers), "the order is not a permutation of the writes")
+        _require(np.array_equal(np.sort(order), writers), "the order is not a permutation of the writes")
         rank = np.full(len(self.traced) + 1, -1)  # the last element is for INITIAL
         rank[order] = np.arange(len(order))
         latest = self._latest(rank)
         for each in range(self.lanes):
             here = self._here(writers, each)
-            if wanted.ordered:
+            if wanted.monotonic_writes:
                 self._after(here, self.writers_of[each], rank[self.writers_of[each]], rank)
-            if wanted.following:
+            if wanted.writes_follow_reads:
                 self._after(here, self.readers_of[each], latest[self.row_of[self.readers_of[each]]], rank)
-        if wanted.following:
+        if wanted.writes_follow_reads:
             both = np.intersect1d(writers, self.readers)
-            _demand(bool(np.all(rank[both] > latest[self.row_of[both]])), "a write is ordered before what it follows")
+            _require(bool(np.all(rank[both] > latest[self.row_of[both]])), "a write is ordered before what it follows")
         self._check_returned(rank, readers)
 
     def _after(self, writers: Numbers, members: Numbers, ranks: Numbers, rank: Numbers) -> None:
         count = self._count(members, self.traced.position[writers])
         some = count > 0
         highest = np.maximum.accumulate(ranks)[count[some] - 1]
-        _demand(bool(np.all(rank[writers[some]] > highest)), "a write is ordered before what it must follow")
+        _require(bool(np.all(rank[writers[some]] > highest)), "a write is ordered before what it must follow")
 
     def _latest(self, rank: Numbers) -> Numbers:
         """Return the highest rank among the writes that each reader sees."""
@@ -215,9 +215,9 @@ class _Table:
         for column, (rows, at, keys) in enumerate(members):
             limit = self.limits[self.row_of[reader[chosen]], column]
             found = np.maximum(found, _last_of_key(rows, at, keys, rank, key[chosen], limit, reader[chosen]))
-        beside = _beside(self.traced, rank)
+        beside = _sibling_ranks(self.traced, rank)
         found = np.maximum(np.maximum(found, beside[chosen]), rank[source[chosen]])
-        _demand(bool(np.array_equal(found, rank[source[chosen]])), "a read saw a write after the one that it returned")
+        _require(bool(np.array_equal(found, rank[source[chosen]])), "a read saw a write after the one that it returned")
 
     def _by_key(self) -> list[tuple[Numbers, Numbers, Numbers]]:
         """Return (writers, positions, keys) for the writes that each session read, then for those that it made."""
@@ -258,7 +258,7 @@ def _last_of_key(
     return found
 
 
-def _beside(traced: ReadsFrom, rank: Numbers) -> Numbers:
+def _sibling_ranks(traced: ReadsFrom, rank: Numbers) -> Numbers:
     """Return, for each read, the highest rank of a write of its key among its transaction's sources, or -1."""
     found = np.full(len(traced.reads), -1)
     written = {(row, key) for row, key in traced.writes.tolist()}

@@ -15,16 +15,16 @@ from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import Value
 from ..minimal import minimal_history
-from ..reads_from.excuses import excuse
+from ..reads_from.assumptions import explaining_assumption
 from ..reads_from.own_order import in_own_order
-from ..reads_from.reading import proven, vacuous
+from ..reads_from.reading import unless_vacuous, vacuous
 from ..reads_from.traced import INITIAL, NotApplicable, Outside, ReadsFrom
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
-from .case import RegisterHistory
+from .explain import BoundKind, ZoneOverlap, explain_no_order
 from .measure import (
-    Measured,
+    BoundResult,
+    LowerBoundProof,
     Placed,
-    Tight,
     entries,
     least_delta,
     least_k,
@@ -32,15 +32,15 @@ from .measure import (
     order_of_operations,
     order_of_writes,
 )
-from .tell import Bounded, Pair, tell_crowd
+from .register_history import RegisterHistory
 from .witness import Arbitration, Entries, Orders
 
-MODEL_OF: Final[Mapping[Bounded, str]] = {
+MODEL_OF: Final[Mapping[BoundKind, str]] = {
     "k": "register.k-atomic",
     "delta": "register.delta-atomic",
     "t": "register.t-visible",
 }
-UNITS: Final[Mapping[Bounded, str]] = {"k": "k", "delta": "delta_ns", "t": "t_ns"}
+UNITS: Final[Mapping[BoundKind, str]] = {"k": "k", "delta": "delta_ns", "t": "t_ns"}
 
 
 def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing") -> dict[str, Verdict]:
@@ -51,7 +51,7 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     `NoStalerThan` to check a specific bound.
     """
     case = RegisterHistory(history, outside)
-    return {each: _answered(case, each, _CHECKS[each]) for each in ids}
+    return {each: _check_model(case, each, _CHECKS[each]) for each in ids}
 
 
 class NoStalerThan:
@@ -80,7 +80,7 @@ class NoStalerThan:
         outside: Outside = "nothing",
         steps_max: int | None = None,
     ) -> None:
-        given: dict[Bounded, int | None] = {"k": k, "delta": delta_ns, "t": t_ns}
+        given: dict[BoundKind, int | None] = {"k": k, "delta": delta_ns, "t": t_ns}
         bounds = [(measure, bound) for measure, bound in given.items() if bound is not None]
         if len(bounds) != 1:
             raise UsageError("pass exactly one bound: k, delta_ns or t_ns")
@@ -96,10 +96,10 @@ class NoStalerThan:
             MalformedHistory: The events cannot be paired.
         """
         case = RegisterHistory(history, self.outside)
-        return _answered(case, MODEL_OF[self.measure], self._decide)
+        return _check_model(case, MODEL_OF[self.measure], self._decide)
 
     def _decide(self, case: RegisterHistory) -> Verdict:
-        anomaly = case.odd() or (None if self.measure == "t" else case.future())
+        anomaly = case.read_anomaly() or (None if self.measure == "t" else case.future_read())
         if anomaly is not None:
             return Refuted(anomaly, method="zones")
         measured = measure(case, self.measure, self.steps_max)
@@ -108,68 +108,68 @@ class NoStalerThan:
         if measured.lower > self.bound:
             return Refuted(self._anomaly(case, measured), method=method, evidence=evidence)
         if measured.upper > self.bound:
-            return Undecided(_open(measured), method=method, evidence=evidence)
+            return Undecided(_step_limit_reason(measured), method=method, evidence=evidence)
         return Upheld(witness=_witness(case, self.measure, measured), method=method, evidence=evidence)
 
-    def _anomaly(self, case: RegisterHistory, measured: Measured) -> Anomaly:
+    def _anomaly(self, case: RegisterHistory, measured: BoundResult) -> Anomaly:
         """Return the anomaly of a minimal subhistory that exceeds the bound."""
-        assert measured.tight is not None, "a nontrivial lower bound has a proof"
-        begin_with = _involved(case.traced, measured.tight)
+        assert measured.proof is not None, "a nontrivial lower bound has a proof"
+        begin_with = _involved(case.traced, measured.proof)
         smallest = minimal_history(
             case.history, lambda history: self._fails(history, case.assumed), begin_with=begin_with
         )
-        return replace(self._told(RegisterHistory(smallest, self.outside)), history=smallest)
+        return replace(self._explain(RegisterHistory(smallest, self.outside)), history=smallest)
 
     def _fails(self, history: History, assumed: frozenset[Any]) -> bool:
         """Return whether a subhistory exceeds the bound without treating a removed write as external."""
         case = RegisterHistory(history, self.outside)
         try:
-            return case.odd() is None and case.assumed <= assumed and self._exceeds(case)
+            return case.read_anomaly() is None and case.assumed <= assumed and self._exceeds(case)
         except NotApplicable:
             return False
 
     def _exceeds(self, case: RegisterHistory) -> bool:
-        if self.measure != "t" and case.future() is not None:
+        if self.measure != "t" and case.future_read() is not None:
             return False
         return measure(case, self.measure, self.steps_max).lower > self.bound
 
-    def _told(self, case: RegisterHistory) -> Anomaly:
-        tight = measure(case, self.measure, self.steps_max).tight
-        assert tight is not None, "the shrunk history still exceeds the bound"
+    def _explain(self, case: RegisterHistory) -> Anomaly:
+        proof = measure(case, self.measure, self.steps_max).proof
+        assert proof is not None, "the shrunk history still exceeds the bound"
         if self.measure == "k" and self.bound > 1:
-            return tell_crowd(case.traced, tight.register, self.bound)
-        if len(tight.clusters) == 1:
-            found = case.future()
+            return explain_no_order(case.traced, proof.register, self.bound)
+        if len(proof.clusters) == 1:
+            found = case.future_read()
             assert found is not None, "a single cluster exceeds the bound only through a future read"
             return found
         spans = case.places if self.measure == "k" else case.times
-        return Pair(case.traced, spans, tight, self.measure, 0 if self.measure == "k" else self.bound).anomaly()
+        return ZoneOverlap(case.traced, spans, proof, self.measure, 0 if self.measure == "k" else self.bound).anomaly()
 
 
-def measure(case: RegisterHistory, what: Bounded, steps_max: int | None = None) -> Measured:
+def measure(case: RegisterHistory, what: BoundKind, steps_max: int | None = None) -> BoundResult:
     """Return the least bound. The history must have no anomaly that every bound forbids."""
     if what == "k":
         return least_k(case.places, case.placed, steps_max)
     return (least_delta if what == "delta" else least_t)(case.times, case.timed)
 
 
-def _answered(case: RegisterHistory, model: str, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
+def _check_model(case: RegisterHistory, model: str, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
     try:
-        checked = _told_by_safe(case) if model == "register.safe" else case
-        verdict = replace(_excused(checked, check(case), check), consistency=model, **case.common)
+        checked = _restrict_to_safe(case) if model == "register.safe" else case
+        verdict = replace(_apply_assumptions(checked, check(case), check), consistency=model, **case.metadata)
         if isinstance(verdict, Upheld):
-            verdict = proven(case.traced, verdict)
+            verdict = unless_vacuous(case.traced, verdict)
         return in_own_order(
-            case.history, verdict, lambda timed: _answered(RegisterHistory(timed, case.outside), model, check)
+            case.history, verdict, lambda timed: _check_model(RegisterHistory(timed, case.outside), model, check)
         )
     except NotApplicable as failure:
         named = "".join(f"; {operation} (event {operation.invocation})" for operation in failure.operations)
         return undecided_on(case.history, f"not applicable: {failure}{named}", checker="staleness", consistency=model)
 
 
-def _told_by_safe(case: RegisterHistory) -> RegisterHistory:
+def _restrict_to_safe(case: RegisterHistory) -> RegisterHistory:
     """Restrict a history to what safe semantics constrain. A pending cas makes inferred initial values uncertain."""
-    constrained = case.owed()
+    constrained = case.without_overlapping_reads()
     if constrained.traced.fixed and any(
         each.action == "cas" and each.is_pending for each in constrained.history.operations
     ):
@@ -177,7 +177,7 @@ def _told_by_safe(case: RegisterHistory) -> RegisterHistory:
     return constrained
 
 
-def _excused(case: RegisterHistory, verdict: Verdict, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
+def _apply_assumptions(case: RegisterHistory, verdict: Verdict, check: Callable[[RegisterHistory], Verdict]) -> Verdict:
     """Turn Refuted into Undecided if an unknown initial value or an external write could explain the anomaly."""
     if not isinstance(verdict, Refuted):
         return verdict
@@ -185,14 +185,14 @@ def _excused(case: RegisterHistory, verdict: Verdict, check: Callable[[RegisterH
     def holds(other: ReadsFrom) -> bool:
         return not isinstance(check(RegisterHistory(case.history, case.outside, other)), Refuted)
 
-    reason = excuse(case.traced, verdict.anomaly.history, case.outside, holds)
+    reason = explaining_assumption(case.traced, verdict.anomaly.history, case.outside, holds)
     return verdict if reason is None else Undecided(reason, method=verdict.method, evidence=verdict.evidence)
 
 
-def _involved(traced: ReadsFrom, tight: Tight) -> list[Any]:
+def _involved(traced: ReadsFrom, proof: LowerBoundProof) -> list[Any]:
     """Return the operations in the clusters that prove the lower bound."""
-    register = tight.register
-    members = set(register.write[np.asarray(tight.clusters, dtype=np.int64)].tolist())
+    register = proof.register
+    members = set(register.write[np.asarray(proof.clusters, dtype=np.int64)].tolist())
     key = int(register.key[0])
     mine = traced.reads[traced.reads[:, 1] == key]
     chosen = members | set(mine[np.isin(mine[:, 2], list(members)), 0].tolist())
@@ -202,10 +202,10 @@ def _involved(traced: ReadsFrom, tight: Tight) -> list[Any]:
 # --- models
 
 
-def _safe(case: RegisterHistory) -> Verdict:
-    constrained = case.owed()
-    verdict = _of_single_reads(constrained, constrained.alone(), constrained.odd())
-    if isinstance(verdict, Refuted) and (unsure := _perhaps_during(case.history, verdict.anomaly.operations)):
+def _check_safe(case: RegisterHistory) -> Verdict:
+    constrained = case.without_overlapping_reads()
+    verdict = _check_reads(constrained, constrained.non_overlapping_reads(), constrained.read_anomaly())
+    if isinstance(verdict, Refuted) and (unsure := _find_concurrent_cas(case.history, verdict.anomaly.operations)):
         raise NotApplicable("an indeterminate cas may have written concurrently with a read", (unsure,))
     verdict = replace(verdict, evidence={**verdict.evidence, "reads": len(case.traced.reads)})
     if isinstance(verdict, Upheld) and not verdict.evidence["judged"] and len(case.traced.reads):
@@ -215,66 +215,66 @@ def _safe(case: RegisterHistory) -> Verdict:
     return verdict
 
 
-def _perhaps_during(history: History, readers: Sequence[Operation]) -> Operation | None:
+def _find_concurrent_cas(history: History, readers: Sequence[Operation]) -> Operation | None:
     """Return a pending cas that may be concurrent with one of `readers`, or None."""
     pending = [each for each in history.operations if each.action == "cas" and each.is_pending]
     return next((each for each in pending if any(not reader.precedes(each) for reader in readers)), None)
 
 
-def _regular(case: RegisterHistory) -> Verdict:
-    return _of_single_reads(case, np.arange(len(case.traced.reads)), case.odd())
+def _check_regular(case: RegisterHistory) -> Verdict:
+    return _check_reads(case, np.arange(len(case.traced.reads)), case.read_anomaly())
 
 
-def _of_single_reads(case: RegisterHistory, rows: Any, anomaly: Anomaly | None) -> Verdict:
+def _check_reads(case: RegisterHistory, rows: Any, anomaly: Anomaly | None) -> Verdict:
     evidence = {"reads": len(case.traced.reads), "judged": len(rows)}
-    anomaly = anomaly or case.future(rows) or case.stale(rows)
+    anomaly = anomaly or case.future_read(rows) or case.stale_read(rows)
     if anomaly is not None:
         return Refuted(anomaly, method="intervals", evidence=evidence)
     return Upheld(witness=case.sources(rows), method="intervals", evidence=evidence)
 
 
-def _measured(what: Bounded, case: RegisterHistory) -> Verdict:
+def _check_bounded(what: BoundKind, case: RegisterHistory) -> Verdict:
     """Return the verdict for a bounded model, with the least bound as evidence."""
-    anomaly = case.odd() or (None if what == "t" else case.future())
+    anomaly = case.read_anomaly() or (None if what == "t" else case.future_read())
     if anomaly is not None:
         return Refuted(anomaly, method="zones")
     measured = measure(case, what)
     evidence, method = _evidence(what, measured), "search" if measured.steps else "zones"
     if measured.lower < measured.upper:
-        return Undecided(_open(measured), method=method, evidence=evidence)
+        return Undecided(_step_limit_reason(measured), method=method, evidence=evidence)
     return Upheld(witness=_witness(case, what, measured), method=method, evidence=evidence)
 
 
 _CHECKS: Final[Mapping[str, Callable[[RegisterHistory], Verdict]]] = {
-    "register.safe": _safe,
-    "register.regular": _regular,
-    **{model: partial(_measured, what) for what, model in MODEL_OF.items()},
+    "register.safe": _check_safe,
+    "register.regular": _check_regular,
+    **{model: partial(_check_bounded, what) for what, model in MODEL_OF.items()},
 }
 
 
-def _open(measured: Measured) -> str:
+def _step_limit_reason(measured: BoundResult) -> str:
     return f"step limit reached: the least k is between {measured.lower} and {measured.upper}"
 
 
-def _evidence(what: Bounded, measured: Measured) -> dict[str, Value]:
+def _evidence(what: BoundKind, measured: BoundResult) -> dict[str, Value]:
     if measured.lower < measured.upper:
         return {"lower": measured.lower, "upper": measured.upper, "steps": measured.steps}
     found: dict[str, Value] = {UNITS[what]: measured.upper}
     return found | ({"steps": measured.steps} if what == "k" else {})
 
 
-def _witness(case: RegisterHistory, what: Bounded, measured: Measured) -> Orders | Arbitration:
+def _witness(case: RegisterHistory, what: BoundKind, measured: BoundResult) -> Orders | Arbitration:
     """Return the witness for the least bound."""
     traced = case.traced
     if what == "t":
         writes = [order_of_writes(*each) for each in measured.orders]
         orders, outside = _by_register(traced, writes)
-        return Arbitration(orders, measured.upper, traced.started_as, outside)
+        return Arbitration(orders, measured.upper, traced.initial_values, outside)
     spans, moved = (case.places, 0) if what == "k" else (case.times, measured.upper)
     found = [order_of_operations(traced, spans, *each, moved) for each in measured.orders]
     k, delta_ns = (measured.upper, None) if what == "k" else (1, measured.upper)
     orders, outside = _by_register(traced, found)
-    return Orders(orders, k, delta_ns, traced.started_as, outside)
+    return Orders(orders, k, delta_ns, traced.initial_values, outside)
 
 
 def _by_register(

@@ -12,9 +12,9 @@ import numpy as np
 
 from ...histories.values import Value
 from ..reads_from.traced import OUTSIDE, Numbers, ReadsFrom
-from .orders import Search, StepsRanOut, Unplaced, lower_bound, upper_bound
-from .registers import Clusters, Spans, heads
-from .witness import Entries, observed, tell
+from .k_atomicity import NoOrder, Search, StepLimitReached, lower_bound, upper_bound
+from .registers import Clusters, Spans, cluster_ids
+from .witness import Entries, access_of, observed
 from .zones import Zones
 
 STEPS_MAX: Final = 200_000
@@ -22,7 +22,7 @@ STEPS_MAX: Final = 200_000
 
 
 @dataclass(frozen=True, eq=False)
-class Tight:
+class LowerBoundProof:
     """A proof that a smaller bound fails: two mutually preceding clusters, or a set of clusters without an order.
 
     Attributes:
@@ -40,29 +40,29 @@ class Tight:
     @cached_property
     def clusters(self) -> Sequence[int]:
         """The clusters of the proof, shrunk as far as the step limit allows."""
-        return _cut(self.register, self.found, self.k, self.steps_max) if self.k else self.found
+        return _shrink(self.register, self.found, self.k, self.steps_max) if self.k else self.found
 
 
 @dataclass(frozen=True, eq=False)
-class Measured:
+class BoundResult:
     """The result of computing a least bound.
 
     Attributes:
         lower: A lower bound on it.
         upper: An upper bound on it.
         orders: For each batch of registers, an order of the clusters that satisfies `upper`, sorted by register.
-        tight: The proof of `lower`, or None if that is the smallest possible value.
+        proof: The proof of `lower`, or None if that is the smallest possible value.
         steps: The number of search steps used.
     """
 
     lower: int
     upper: int
     orders: Sequence[tuple[Clusters, Numbers]]
-    tight: Tight | None
+    proof: LowerBoundProof | None
     steps: int = 0
 
 
-def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = None) -> Measured:
+def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = None) -> BoundResult:
     """Compute the least k for which all registers are k-atomic. O(n log n) for k = 1; see `k_atomicity` otherwise.
 
     Args:
@@ -70,7 +70,7 @@ def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = Non
         parts: The clusters, in batches of registers that fit on one axis.
         steps_max: The step limit of the search, per register and k.
     """
-    found, orders = list[_OfOne](), list[tuple[Clusters, Numbers]]()
+    found, orders = list[_RegisterBounds](), list[tuple[Clusters, Numbers]]()
     for part in parts:
         zones = atomic_zones(spans, part)
         order = zones.order(0)
@@ -80,31 +80,31 @@ def least_k(spans: Spans, parts: Iterable[Clusters], steps_max: int | None = Non
             found.append(_k_of(spans, register, steps_max))
             order[begin:end] = begin + np.asarray(found[-1].order, dtype=np.int64)
         orders.append((part, order))
-    return Measured(
+    return BoundResult(
         lower=max((each.lower for each in found), default=1),
         upper=max((each.upper for each in found), default=1),
         orders=orders,
-        tight=_tightest(found),
+        proof=_strongest_proof(found),
         steps=sum(each.steps for each in found),
     )
 
 
 @dataclass(eq=False)
-class _OfOne:
+class _RegisterBounds:
     """The current bounds on k for one non-atomic register."""
 
     lower: int
     upper: int
     order: Sequence[int]
-    tight: Tight
+    proof: LowerBoundProof
     steps: int = 0
 
 
-def _tightest(found: Sequence[_OfOne]) -> Tight | None:
-    return max(found, key=lambda each: each.lower).tight if found else None
+def _strongest_proof(found: Sequence[_RegisterBounds]) -> LowerBoundProof | None:
+    return max(found, key=lambda each: each.lower).proof if found else None
 
 
-def _k_of(spans: Spans, register: Clusters, steps_max: int | None) -> _OfOne:
+def _k_of(spans: Spans, register: Clusters, steps_max: int | None) -> _RegisterBounds:
     step_limit = steps_max if steps_max is not None else max(STEPS_MAX, 8 * len(register))
     known = _bounds(spans, register)
     k = known.lower
@@ -112,19 +112,19 @@ def _k_of(spans: Spans, register: Clusters, steps_max: int | None) -> _OfOne:
         search = Search(register.began, register.first_end, register.last_read, k, steps_max=step_limit)
         try:
             result = search.order()
-        except StepsRanOut:
+        except StepLimitReached:
             break
         finally:
             known.steps += search.steps
-        if isinstance(result, Unplaced):
-            known.lower, known.tight = k + 1, Tight(register, result.clusters, k, step_limit)
+        if isinstance(result, NoOrder):
+            known.lower, known.proof = k + 1, LowerBoundProof(register, result.clusters, k, step_limit)
         else:
             known.upper, known.order = k, result
         k = (known.lower + known.upper) // 2
     return known
 
 
-def _bounds(spans: Spans, register: Clusters) -> _OfOne:
+def _bounds(spans: Spans, register: Clusters) -> _RegisterBounds:
     """Return the bounds on k that need no search. They are nearly tight for a lagging replica."""
     conflict = atomic_zones(spans, register).conflict(0)
     assert conflict is not None, "only registers with a conflict are measured individually"
@@ -132,21 +132,21 @@ def _bounds(spans: Spans, register: Clusters) -> _OfOne:
     by_end, upper = np.argsort(end, kind="stable").tolist(), max(2, upper_bound(end, read))
     lower, shows = lower_bound(register.began, end, read)
     if lower <= 2:
-        return _OfOne(2, upper, by_end, Tight(register, (conflict.one, conflict.other)))
+        return _RegisterBounds(2, upper, by_end, LowerBoundProof(register, (conflict.one, conflict.other)))
     between = np.flatnonzero((register.began > end[shows]) & (end < read[shows]))
-    return _OfOne(lower, upper, by_end, Tight(register, [shows, *between.tolist()]))
+    return _RegisterBounds(lower, upper, by_end, LowerBoundProof(register, [shows, *between.tolist()]))
 
 
-def _cut(register: Clusters, unplaced: Sequence[int], k: int, steps_max: int) -> Sequence[int]:
+def _shrink(register: Clusters, unplaced: Sequence[int], k: int, steps_max: int) -> Sequence[int]:
     """Shrink clusters without an order to a short contiguous range without one, using O(log n) searches."""
 
     def fits(clusters: Sequence[int]) -> bool:
         part = register.take(np.asarray(clusters, dtype=np.int64))
         try:
             return not isinstance(
-                Search(part.began, part.first_end, part.last_read, k, steps_max=steps_max).order(), Unplaced
+                Search(part.began, part.first_end, part.last_read, k, steps_max=steps_max).order(), NoOrder
             )
-        except StepsRanOut:
+        except StepLimitReached:
             return True
 
     upto = bisect_left(range(len(unplaced)), True, key=lambda last: not fits(unplaced[: last + 1])) + 1
@@ -168,7 +168,7 @@ def _zones(spans: Spans, part: Clusters, end: Numbers) -> Zones:
     return Zones(*(spans.on_axis(part.key - part.key[0], moments) for moments in (end, part.began, part.last_read)))
 
 
-def least_delta(spans: Spans, parts: Iterable[Clusters]) -> Measured:
+def least_delta(spans: Spans, parts: Iterable[Clusters]) -> BoundResult:
     """Compute the least delta in nanoseconds by which reads must start earlier for linearizability.
 
     O(n log n) for each bound tried.
@@ -176,30 +176,30 @@ def least_delta(spans: Spans, parts: Iterable[Clusters]) -> Measured:
     return _least([(part, atomic_zones(spans, part)) for part in parts], 0)
 
 
-def least_t(spans: Spans, parts: Iterable[Clusters]) -> Measured:
+def least_t(spans: Spans, parts: Iterable[Clusters]) -> BoundResult:
     """Compute the least t in nanoseconds for which writes may stay invisible. O(n log n) for each bound tried.
 
     A write invoked after the completion of a read that returned it must not see that read, or visibility would be
     cyclic.
     """
     batches = list(parts)
-    least, tight = 0, None
+    least, proof = 0, None
     for part in batches:
         ahead = part.began - part.first_read_end
         first = int(np.argmax(ahead))
         if ahead[first] > least:
-            least, tight = int(ahead[first]), Tight(part, (first,))
+            least, proof = int(ahead[first]), LowerBoundProof(part, (first,))
     found = _least([(part, visible_zones(spans, part)) for part in batches], least)
-    return found if found.tight is not None else Measured(found.lower, found.upper, found.orders, tight)
+    return found if found.proof is not None else BoundResult(found.lower, found.upper, found.orders, proof)
 
 
-def _least(parts: Sequence[tuple[Clusters, Zones]], at_least: int) -> Measured:
-    bound, tight = at_least, None
+def _least(parts: Sequence[tuple[Clusters, Zones]], at_least: int) -> BoundResult:
+    bound, proof = at_least, None
     for part, zones in parts:
         bound, conflict = zones.least_bound(bound)
         if conflict is not None:
-            tight = Tight(part, (conflict.one, conflict.other))
-    return Measured(bound, bound, [(part, zones.order(bound)) for part, zones in parts], tight)
+            proof = LowerBoundProof(part, (conflict.one, conflict.other))
+    return BoundResult(bound, bound, [(part, zones.order(bound)) for part, zones in parts], proof)
 
 
 # --- from clusters to operations
@@ -228,13 +228,13 @@ def order_of_operations(traced: ReadsFrom, spans: Spans, part: Clusters, order: 
     place = np.empty(len(part), dtype=np.int64)
     place[order] = np.arange(len(part))
     place_of = np.zeros(len(traced) + len(traced.keys), dtype=np.int64)
-    place_of[heads(traced, part.key, part.write)] = place
+    place_of[cluster_ids(traced, part.key, part.write)] = place
     begin, end = np.searchsorted(traced.reads[:, 1], (first, last_key + 1))
     reader, key, source = traced.reads[begin:end].T
     ends = spans.on_axis(part.key - first, part.first_end)
     last = np.append(0, np.maximum.accumulate(place))
     behind = last[np.searchsorted(ends, spans.on_axis(key - first, spans.began[reader] - moved))]
-    behind = np.maximum(behind, place_of[heads(traced, key, source)])
+    behind = np.maximum(behind, place_of[cluster_ids(traced, key, source)])
     merged = np.argsort(np.concatenate((2 * np.arange(len(part)), 2 * behind + 1)), kind="stable")
     return np.concatenate((part.write[order], reader))[merged], np.concatenate((part.key[order], key))[merged]
 
@@ -244,13 +244,13 @@ def entries(traced: ReadsFrom, transactions: Numbers) -> tuple[Entries, tuple[Va
     found = traced.invocations[transactions]
     outside = np.flatnonzero(found == OUTSIDE)
     found[outside] = np.arange(-len(outside), 0)
-    return found, tuple(came(traced, each) for each in transactions[outside].tolist())
+    return found, tuple(external_value(traced, each) for each in transactions[outside].tolist())
 
 
-def came(traced: ReadsFrom, transaction: int) -> Value:
+def external_value(traced: ReadsFrom, transaction: int) -> Value:
     """Return the value of an external write, taken from a read that returned it."""
     row = int(np.flatnonzero(traced.reads[:, 2] == transaction)[0])
     reader = int(traced.reads[row, 0])
-    return tell(observed(traced.operation(reader), traced.history)).seen[
+    return access_of(observed(traced.operation(reader), traced.history)).seen[
         row - int(np.flatnonzero(traced.reads[:, 0] == reader)[0])
     ]

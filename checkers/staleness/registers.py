@@ -89,7 +89,7 @@ def times(traced: ReadsFrom) -> Spans:
     began, ended = (columns.time[rows][traced.numbers] for rows in (pairing.invocation, pairing.completion))
     if np.any(inside & (began == NO_TIME)) or np.any(definite & (ended == NO_TIME)):
         raise NotApplicable("time bounds need a timestamp on every event")
-    if header.order == "lines" and _go_back(history):
+    if header.order == "lines" and _timestamps_decrease(history):
         raise NotApplicable(
             'time bounds need nondecreasing timestamps; if timestamps define the order, set "order":"time" in the header'
         )
@@ -97,7 +97,7 @@ def times(traced: ReadsFrom) -> Spans:
     return Spans(np.where(inside, began - error, START + 1), np.where(definite, ended + error, END))
 
 
-def _go_back(history: History) -> bool:
+def _timestamps_decrease(history: History) -> bool:
     columns = history.columns
     timestamps = columns.time[columns.is_client() & (columns.time != NO_TIME)]
     return bool(np.any(np.diff(timestamps) < 0))
@@ -124,25 +124,25 @@ def by_register(traced: ReadsFrom) -> ReadsFrom:
     writes = np.stack((place[writer], written), axis=1)
     return replace(
         traced,
-        numbers=_moved(traced.numbers, place),
-        session=_moved(traced.session, place),
-        is_definite=_moved(traced.is_definite, place),
-        began=_moved(traced.began, place),
-        ended=_moved(traced.ended, place),
+        numbers=_scatter(traced.numbers, place),
+        session=_scatter(traced.session, place),
+        is_definite=_scatter(traced.is_definite, place),
+        began=_scatter(traced.began, place),
+        ended=_scatter(traced.ended, place),
         reads=reads.take(sorted_by(key), axis=0),
         writes=writes.take(sorted_by(written), axis=0),
-        oddities=tuple(read._replace(reader=int(place[read.reader])) for read in traced.oddities),
+        read_anomalies=tuple(read._replace(reader=int(place[read.reader])) for read in traced.read_anomalies),
     )
 
 
-def _moved(column: npt.NDArray[_Number], place: Numbers) -> npt.NDArray[_Number]:
+def _scatter(column: npt.NDArray[_Number], place: Numbers) -> npt.NDArray[_Number]:
     """Permute a column by scattering, which causes fewer cache misses than gathering."""
     found = np.empty_like(column)
     found[place[: len(column)]] = column
     return found
 
 
-def must_be_plain(traced: ReadsFrom) -> None:
+def reject_read_modify_write(traced: ReadsFrom) -> None:
     """Check that no operation both reads and writes.
 
     Raises:
@@ -196,7 +196,7 @@ def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
     size = len(traced) + len(traced.keys)
     first_read_end, last_read = np.full(size, END), np.full(size, START)
     reader = traced.reads[:, 0]
-    of = heads(traced, *traced.reads[:, 1:].T)
+    of = cluster_ids(traced, *traced.reads[:, 1:].T)
     np.minimum.at(first_read_end, of, spans.ended[reader])
     np.maximum.at(last_read, of, spans.began[reader])
     initial = np.flatnonzero(last_read[len(traced) :] > START)
@@ -220,7 +220,7 @@ def clusters(traced: ReadsFrom, spans: Spans) -> Iterator[Clusters]:
             yield found.take(rows[np.argsort(on_axis, kind="stable")])
 
 
-def heads(traced: ReadsFrom, key: Numbers, write: Numbers) -> Numbers:
+def cluster_ids(traced: ReadsFrom, key: Numbers, write: Numbers) -> Numbers:
     """Return each cluster's ID: its writing transaction, or `len(traced) + key` for an initial value."""
     found: Numbers = np.where(write == INITIAL, len(traced) + key, write)
     return found

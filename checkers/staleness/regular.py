@@ -30,7 +30,7 @@ from ...histories.values import Value, identity
 from ..reads_from.traced import INITIAL, READS, Numbers, ReadsFrom
 from .registers import END, START, Spans
 
-NOBODY: Final = -1
+NO_WRITE: Final = -1
 
 
 @dataclass(frozen=True, eq=False)
@@ -46,7 +46,7 @@ class Reads:
     overwriter: Numbers
 
 
-def judged_reads(traced: ReadsFrom, spans: Spans) -> Reads:
+def classify_reads(traced: ReadsFrom, spans: Spans) -> Reads:
     """Find the future reads and the stale reads. O(n log n)."""
     reader, key, source = traced.reads.T
     is_initial = source == INITIAL
@@ -61,7 +61,7 @@ def judged_reads(traced: ReadsFrom, spans: Spans) -> Reads:
     own = np.minimum.accumulate(np.where(ended == earliest, np.arange(len(ended)), len(ended))[::-1])[::-1]
     return Reads(
         is_future=~is_initial & (spans.ended[reader] < spans.began[source]),
-        overwriter=np.append(writers, NOBODY)[np.where(is_stale, own[at], len(writers))],
+        overwriter=np.append(writers, NO_WRITE)[np.where(is_stale, own[at], len(writers))],
     )
 
 
@@ -79,7 +79,7 @@ def overlaps_a_write(
         keys: The register index of each read.
         readers: The transaction of each read.
     """
-    reads_too = np.append(traced.reads[:, 0], np.array([read.reader for read in traced.oddities], dtype=np.int64))
+    reads_too = np.append(traced.reads[:, 0], np.array([read.reader for read in traced.read_anomalies], dtype=np.int64))
     certain = traced.is_definite[traced.writes[:, 0]] | ~np.isin(traced.writes[:, 0], reads_too)
     writers, written = traced.writes[certain].T
     begun = np.sort(spans.on_axis(written, spans.began[writers]))
@@ -87,12 +87,12 @@ def overlaps_a_write(
     over = np.searchsorted(begun, spans.on_axis(keys, spans.ended[readers]), side="right")
     past = np.searchsorted(ended, spans.on_axis(keys, spans.began[readers]))
     itself = np.isin(readers * len(names) + keys, writers * len(names) + written)
-    left_open = np.append(_open_since(traced, names), END)
+    left_open = np.append(_pending_since(traced, names), END)
     found: npt.NDArray[np.bool_] = (over - past - itself > 0) | (left_open[keys] < spans.ended[readers])
     return found
 
 
-def _open_since(traced: ReadsFrom, names: Sequence[Value]) -> Numbers:
+def _pending_since(traced: ReadsFrom, names: Sequence[Value]) -> Numbers:
     """Return, for each register, the invocation of its first indeterminate write that was never read, or END."""
     pairing, columns = traced.history.pairing, traced.history.columns
     ends = pairing.completion

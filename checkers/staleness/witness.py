@@ -31,10 +31,10 @@ class Access(NamedTuple):
 
     key: Value
     seen: tuple[Value, ...]
-    left: tuple[Value, ...]
+    written: tuple[Value, ...]
 
 
-class Faulty(Exception):
+class InvalidStalenessWitness(Exception):
     """A staleness witness is invalid; the message says why."""
 
 
@@ -64,11 +64,11 @@ class Orders:
         """
         found = _by_register(history)
         for key, order in self.orders:
-            held = _held_at_first(history, key, self.started)
+            held = _initial_value(history, key, self.started)
             mine = found.pop(identity(key), {})
             _check_complete(order, mine)
             self._check(order, mine, history, held)
-        _nothing_left(found)
+        _check_none_omitted(found)
 
     def _check(self, order: Entries, mine: Mapping[int, Operation], history: History, held: Value) -> None:
         values, latest = [identity(held)], START
@@ -77,15 +77,17 @@ class Orders:
                 values.append(identity(self.outside[entry]))
                 continue
             operation = mine[entry]
-            access = tell(operation)
+            access = access_of(operation)
             began, ended = span(operation, history, self.delta_ns)
             if ended < latest:
-                raise Faulty(f"{operation} is ordered after an operation that it precedes in real time")
+                raise InvalidStalenessWitness(
+                    f"{operation} is ordered after an operation that it precedes in real time"
+                )
             latest = max(latest, began)
             for value in access.seen:
                 if identity(value) not in values[-self.k :]:
-                    raise Faulty(f"{operation} returned none of the last {self.k} values")
-            values += map(identity, access.left)
+                    raise InvalidStalenessWitness(f"{operation} returned none of the last {self.k} values")
+            values += map(identity, access.written)
 
 
 @dataclass(frozen=True, eq=False)
@@ -117,10 +119,12 @@ class Arbitration:
         found = _by_register(history)
         for key, order in self.orders:
             mine = found.pop(identity(key), {})
-            _check_complete(order, {index: each for index, each in mine.items() if tell(each).left})
-            held = _held_at_first(history, key, self.started)
+            _check_complete(order, {index: each for index, each in mine.items() if access_of(each).written})
+            held = _initial_value(history, key, self.started)
             self._check(order, mine, history, held)
-        _nothing_left({key: mine for key, mine in found.items() if any(tell(each).seen for each in mine.values())})
+        _check_none_omitted(
+            {key: mine for key, mine in found.items() if any(access_of(each).seen for each in mine.values())}
+        )
 
     def _check(self, order: Entries, mine: Mapping[int, Operation], history: History, held: Value) -> None:
         written: dict[Any, tuple[int, int]] = {}
@@ -128,23 +132,25 @@ class Arbitration:
         for entry in order[::-1].tolist():
             value, began, ended = self._write(entry, mine, history)
             if earliest < began:
-                raise Faulty("a write is ordered after a write that it precedes in real time")
+                raise InvalidStalenessWitness("a write is ordered after a write that it precedes in real time")
             written[identity(value)] = began, earliest
             earliest = min(earliest, ended)
         written.setdefault(identity(held), (START, earliest))
-        for operation in filter(_counts, mine.values()):
-            for value in tell(operation).seen:
+        for operation in filter(_is_ok, mine.values()):
+            for value in access_of(operation).seen:
                 began, ended = span(operation, history, 0)
                 write_began, later_ended = written[identity(value)]
                 if later_ended + self.bound_ns < began:
-                    raise Faulty(f"{operation} does not see a write that is arbitrated after what it returned")
+                    raise InvalidStalenessWitness(
+                        f"{operation} does not see a write that is arbitrated after what it returned"
+                    )
                 if ended + self.bound_ns < write_began:
-                    raise Faulty(f"{operation} returned a later write that must see it")
+                    raise InvalidStalenessWitness(f"{operation} returned a later write that must see it")
 
     def _write(self, entry: int, mine: Mapping[int, Operation], history: History) -> tuple[Value, int, int]:
         if entry < 0:
             return self.outside[entry], START, END
-        return (tell(mine[entry]).left[0], *span(mine[entry], history, 0))
+        return (access_of(mine[entry]).written[0], *span(mine[entry], history, 0))
 
 
 @dataclass(frozen=True, eq=False)
@@ -166,20 +172,20 @@ class ReadSources:
         latest = _latest_before(history, self.reads.tolist())
         for reader, source in zip(self.reads.tolist(), self.sources.tolist(), strict=True):
             read = begun_at[reader]
-            access = tell(read)
+            access = access_of(read)
             seen = {identity(value) for value in access.seen}
             if source == START:
-                value, ended = _held_at_first(history, access.key, self.started), START
+                value, ended = _initial_value(history, access.key, self.started), START
             elif source < 0:
                 value, ended = self.outside[source], END
             else:
-                value, ended = tell(begun_at[source]).left[0], _or_end(begun_at[source].ended)
+                value, ended = access_of(begun_at[source]).written[0], _or_end(begun_at[source].ended)
                 if read.precedes(begun_at[source]):
-                    raise Faulty(f"{read} completed before {begun_at[source]} was invoked")
+                    raise InvalidStalenessWitness(f"{read} completed before {begun_at[source]} was invoked")
             if seen != {identity(value)}:
-                raise Faulty(f"{read} does not return what its source wrote")
+                raise InvalidStalenessWitness(f"{read} does not return what its source wrote")
             if ended < latest[reader]:
-                raise Faulty(f"{read} returned a value that was overwritten before its invocation")
+                raise InvalidStalenessWitness(f"{read} returned a value that was overwritten before its invocation")
 
 
 def _latest_before(history: History, readers: Iterable[int]) -> dict[int, int]:
@@ -187,12 +193,12 @@ def _latest_before(history: History, readers: Iterable[int]) -> dict[int, int]:
     wanted, latest, found = set(readers), dict[Any, int](), dict[int, int]()
     operations = tuple(_operations(history))
     moments = [(each.began, each) for each in operations if each.invocation in wanted]
-    moments += [(each.ended, each) for each in operations if each.ended is not None and _counts(each)]
+    moments += [(each.ended, each) for each in operations if each.ended is not None and _is_ok(each)]
     for place, operation in sorted(moments, key=lambda moment: moment[0]):
-        access = tell(operation)
+        access = access_of(operation)
         if place == operation.began:
             found[operation.invocation] = latest.get(identity(access.key), START)
-        elif access.left:
+        elif access.written:
             latest[identity(access.key)] = max(latest.get(identity(access.key), START), operation.began)
     return found
 
@@ -205,7 +211,7 @@ def observed(operation: Operation, history: History) -> Operation:
     return replace(operation, result=tuple(step for step in steps if step[0] in _IS_WRITE or step[2] is not None))
 
 
-def tell(operation: Operation) -> Access:
+def access_of(operation: Operation) -> Access:
     """Return an operation's access to its register. A pending read has read nothing."""
     is_ok = operation.outcome is Kind.OK and not isinstance(operation.result, Missing)
     if operation.action in READS:
@@ -217,10 +223,10 @@ def tell(operation: Operation) -> Access:
     if operation.action == "cas":
         pair: Any = operation.argument
         return Access(operation.key, (pair[0],), (pair[1],))
-    return _tell_steps(operation.result if is_ok else operation.argument, is_ok=is_ok)
+    return _access_of_steps(operation.result if is_ok else operation.argument, is_ok=is_ok)
 
 
-def _tell_steps(steps: Any, *, is_ok: bool) -> Access:
+def _access_of_steps(steps: Any, *, is_ok: bool) -> Access:
     """Return the access of a single-key transaction, ignoring reads of its own writes."""
     register, seen, left = None, list[Value](), tuple[Value, ...]()
     for kind, key, value in steps:
@@ -238,7 +244,7 @@ def span(operation: Operation, history: History, delta_ns: int | None) -> tuple[
         return operation.began, _or_end(operation.ended)
     assert operation.invoked_ns is not None, "time bounds require timestamps"
     error = history.header.clock_error_ns or 0
-    began = operation.invoked_ns - error - (delta_ns if tell(operation).seen else 0)
+    began = operation.invoked_ns - error - (delta_ns if access_of(operation).seen else 0)
     if operation.is_pending or operation.completed_ns is None:
         return began, END
     return began, operation.completed_ns + error
@@ -252,7 +258,7 @@ def _or_end(place: int | None) -> int:
     return END if place is None else place
 
 
-def _counts(operation: Operation) -> bool:
+def _is_ok(operation: Operation) -> bool:
     return operation.outcome is Kind.OK
 
 
@@ -261,14 +267,14 @@ def _by_register(history: History) -> dict[Any, dict[int, Operation]]:
     found: dict[Any, dict[int, Operation]] = {}
     null_is_absent = history.header.nil_read != "unknown"
     for operation in _operations(history):
-        access = tell(operation)
-        is_informative = access.left or any(value is not None or null_is_absent for value in access.seen)
+        access = access_of(operation)
+        is_informative = access.written or any(value is not None or null_is_absent for value in access.seen)
         if operation.outcome is not Kind.FAIL and is_informative:
             found.setdefault(identity(access.key), {})[operation.invocation] = operation
     return found
 
 
-def _held_at_first(history: History, key: Value, started: Iterable[tuple[Value, Value]]) -> Value:
+def _initial_value(history: History, key: Value, started: Iterable[tuple[Value, Value]]) -> Value:
     for register, value in started:
         if identity(register) == identity(key):
             return value
@@ -278,18 +284,18 @@ def _held_at_first(history: History, key: Value, started: Iterable[tuple[Value, 
 def _check_complete(order: Entries, operations: Mapping[int, Operation]) -> None:
     placed = order[order >= 0].tolist()
     if len(set(placed)) < len(placed):
-        raise Faulty("the order repeats an operation")
+        raise InvalidStalenessWitness("the order repeats an operation")
     for index in placed:
         if index not in operations:
-            raise Faulty(f"event {index} invokes no operation on this register")
+            raise InvalidStalenessWitness(f"event {index} invokes no operation on this register")
     known = set(placed)
     for index, operation in operations.items():
-        if _counts(operation) and index not in known:
-            raise Faulty(f"the order omits {operation}")
+        if _is_ok(operation) and index not in known:
+            raise InvalidStalenessWitness(f"the order omits {operation}")
 
 
-def _nothing_left(operations: Mapping[Any, Mapping[int, Operation]]) -> None:
+def _check_none_omitted(operations: Mapping[Any, Mapping[int, Operation]]) -> None:
     for mine in operations.values():
         for operation in mine.values():
-            if _counts(operation):
-                raise Faulty(f"the order omits {operation}")
+            if _is_ok(operation):
+                raise InvalidStalenessWitness(f"the order omits {operation}")

@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 
-from upheld.checkers.causality.witness import NoWitness
+from upheld.checkers.causality.witness import InvalidWitness
 from upheld.checkers.sequential.decision import decide
 from upheld.checkers.verdict import word
 from upheld.histories.notation import parse
@@ -49,7 +49,7 @@ def test_litmus(text, words) -> None:
 
 def test_the_story_goes_round_the_circle() -> None:
     assert decide(litmus("wx1 ry0 | wy1 rx0"), BOTH)["sequential"].anomaly.story[5:] == (
-        "None of these can be the first:",
+        "None of these can come first:",
         "  #2 comes after #0 in session 0",
         "  #0 comes after #6, which read the initial value that #0 overwrites",
         "  #6 comes after #4 in session 1",
@@ -69,6 +69,6 @@ def test_replicas_that_lag_behind_one_log_keep_it_and_the_order_can_be_replayed(
     lagging = history(step[1:] for step in sorted(steps))
     witness = decide(lagging, BOTH)["sequential"].witness
     witness.recheck(lagging)
-    with pytest.raises(NoWitness):
+    with pytest.raises(InvalidWitness):
         replace(witness, sequences=[sorted(witness.sequences[0])]).recheck(lagging)
     assert "--steps" in decide(lagging, BOTH, steps_max=10)["sequential"].reason

@@ -61,7 +61,7 @@ def test_the_order_of_any_graph(drawn: tuple[int, list[tuple[int, int]]]) -> Non
     parts = [(before[::2], after[::2]), (before[1::2], after[1::2])]
     precedence = order.Precedence(rows, parts)
     found = precedence.order.tolist()
-    assert found == precedence.order_twin().tolist()
+    assert found == precedence.order_fallback().tolist()
     later = nx.transitive_closure(nx.DiGraph(edges))
     stuck = {row for cause in later if later.has_edge(cause, cause) for row in later[cause]}
     assert sorted(found) == sorted({*range(rows)} - stuck)
@@ -71,12 +71,12 @@ def test_the_order_of_any_graph(drawn: tuple[int, list[tuple[int, int]]]) -> Non
 @given(pasts())
 def test_the_clocks_of_rows_in_chains(past: Past) -> None:
     lanes = past.chain, past.place
-    assert past.precedence.clocks(*lanes).tolist() == past.precedence.clocks_twin(*lanes).tolist()
+    assert past.precedence.clocks(*lanes).tolist() == past.precedence.clocks_fallback(*lanes).tolist()
 
 
 @given(pasts())
 def test_what_reads_passed_over(past: Past) -> None:
     lanes = past.chain, past.place
     asked = past.reads, past.writes, *lanes, past.precedence.clocks(*lanes)
-    mine, theirs = order.conflicts(*asked), order.conflicts_twin(*asked)
+    mine, theirs = order.conflicts(*asked), order.conflicts_fallback(*asked)
     assert [numbers.tolist() for numbers in mine] == [numbers.tolist() for numbers in theirs]

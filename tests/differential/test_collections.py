@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld import native
-from upheld.checkers.convergence.columns import element_places, element_places_twin
+from upheld.checkers.convergence.columns import element_places, element_places_fallback
 from upheld.histories.values import Value
 
 pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is not there")
@@ -22,6 +22,6 @@ ELEMENTS: st.SearchStrategy[Value] = st.sampled_from((0, 1, 2, 3, 2**70, "1", Tr
 )
 def test_the_places_of_elements(added: list[Value], answers: list[tuple[Value, ...] | None]) -> None:
     codes = np.arange(len(added)), np.arange(len(added), len(added) + len(answers))
-    found, expected = (find((*added, *answers), *codes) for find in (element_places, element_places_twin))
+    found, expected = (find((*added, *answers), *codes) for find in (element_places, element_places_fallback))
     assert (found is None) is (expected is None)
     assert all(map(np.array_equal, found or (), expected or ()))

@@ -10,9 +10,9 @@ from typing import Any, Final
 import pytest
 
 from upheld import native
-from upheld.checkers.causality.patterns import Patterns
-from upheld.checkers.reads_from.tracing import reads_from
-from upheld.checkers.sequential.search import SessionView, views
+from upheld.checkers.causality.patterns import BadPatterns
+from upheld.checkers.reads_from.inference import reads_from
+from upheld.checkers.sequential.saturation import SessionView, views
 
 pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is not there")
 
@@ -24,13 +24,13 @@ HISTORIES: Final = 20_000 if os.environ.get("UPHELD_LAWS") == "long" else 1_500
 def pasts(*, is_causal: bool) -> list[Any]:
     """What came before what in random histories; without those where causality is broken, so that nobody would look for views."""
     told = (
-        Patterns(reads_from(small.history_of(enumerated.random_history(Random(seed))))) for seed in range(HISTORIES)
+        BadPatterns(reads_from(small.history_of(enumerated.random_history(Random(seed))))) for seed in range(HISTORIES)
     )
     return [each.past for each in told if not (is_causal and (each.circular or each.overwritten))]
 
 
 def shown(seen: list[SessionView]) -> list[object]:
-    return [(view.reader.tolist(), view.key, view.pairs.tolist(), view.clash) for view in seen]
+    return [(view.reader.tolist(), view.key, view.pairs.tolist(), view.conflict) for view in seen]
 
 
 @pytest.mark.parametrize(("is_causal", "by_key"), [(True, False), (False, False), (False, True)])
@@ -41,5 +41,5 @@ def test_both_find_the_same(monkeypatch: pytest.MonkeyPatch, *, is_causal: bool,
         patched.setattr(native, "core", None)
         theirs = [list(views(past, is_causal=is_causal, by_key=by_key)) for past in told]
     assert [shown(each) for each in mine] == [shown(each) for each in theirs]
-    assert {view.clash is None for each in mine for view in each} == {True, False}
+    assert {view.conflict is None for each in mine for view in each} == {True, False}
     assert any(len(view.pairs) for each in mine for view in each)

@@ -12,9 +12,9 @@ import pytest
 
 import upheld
 from upheld.checkers.causality import order
-from upheld.checkers.causality.decision import DEMANDS, decide
-from upheld.checkers.causality.witness import CausalWitness, NoWitness
-from upheld.checkers.reads_from.tracing import reads_from
+from upheld.checkers.causality.decision import CONDITIONS, decide
+from upheld.checkers.causality.witness import CausalWitness, InvalidWitness
+from upheld.checkers.reads_from.inference import reads_from
 from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, word
 from upheld.histories.files import read_history
 from upheld.histories.history import Header, History
@@ -46,7 +46,7 @@ def anomaly(history: History, model: str) -> Anomaly:
 
 def refuted_by(history: History) -> dict[str, Anomaly]:
     """The anomaly of each model that the history refutes."""
-    verdicts = decide(history, list(DEMANDS))
+    verdicts = decide(history, list(CONDITIONS))
     return {name: each.anomaly for name, each in verdicts.items() if isinstance(each, Refuted)}
 
 
@@ -99,7 +99,7 @@ def test_the_graph_of_an_anomaly_has_a_cycle_and_a_reason_for_each_edge(path: Pa
 @pytest.mark.parametrize("path", PATHS, ids=lambda path: path.stem)
 def test_what_is_upheld_has_an_order_that_shows_it(path: Path) -> None:
     history = read_history(path)
-    upheld_ones = [each for each in decide(history, list(DEMANDS)).values() if isinstance(each, Upheld)]
+    upheld_ones = [each for each in decide(history, list(CONDITIONS)).values() if isinstance(each, Upheld)]
     for each in upheld_ones:
         each.witness.recheck(history)
     assert upheld_ones or "causal.no-circularity" in refuted_by(history)
@@ -131,7 +131,7 @@ def test_an_unfinished_write_comes_after_what_its_session_did_before() -> None:
     text = before + UNFINISHED + "2 invoke read x:\n2 ok read x: 1\n2 invoke read y:\n2 ok read y: null\n"
     found = anomaly(parse(text), "causal.weak")
     assert found.kind == "overwritten-initial-read"
-    assert "#2 was not completed; it did take effect, since its value was read" in found.story
+    assert "#2 is indeterminate, but it took effect because its value was read" in found.story
 
 
 def test_a_write_that_nobody_finished_or_saw_is_none() -> None:
@@ -146,16 +146,16 @@ def test_a_read_in_real_time_returns_nothing_that_is_written_later() -> None:
     history = one_by_one("1 read x: 1", "0 write x: 1")
     assert set(refuted_by(history)) == {"causal.real-time"}
     assert anomaly(history, "causal.real-time").story[-3:] == (
-        "#0 had returned before #2 began",
+        "#0 completed before #2 was invoked",
         '#0 read the value of key "x" that #2 wrote',
-        "So no one order that keeps real time suits all of these reads",
+        "So no order that respects real time explains all of these reads",
     )
 
 
 def test_real_time_takes_one_clock() -> None:
     header = Header(initial=0, order="time", clocks=2)
     text = "0 invoke write x: 1 time=0\n0 ok write x: time=1\n0 invoke read x: time=2\n0 ok read x: 1 time=3\n"
-    verdicts = decide(parse(text, header=header), list(DEMANDS))
+    verdicts = decide(parse(text, header=header), list(CONDITIONS))
     undecided = verdicts.pop("causal.real-time")
     assert isinstance(undecided, Undecided)
     assert "clock_error_ns" in undecided.reason
@@ -173,12 +173,12 @@ def test_a_transaction_reads_one_state_of_its_past() -> None:
     torn = parse(f'{wrote}3 invoke txn [["r","x",null],["r","y",null]]\n3 ok txn [["r","x",1],["r","y",2]]')
     found = anomaly(torn, "causal.weak")
     assert found.kind == "cyclic-past"
-    assert found.story[-1] == "So no order of what is in its past explains all that it read"
+    assert found.story[-1] == "So no order of its causal past explains all of its reads"
     whole = parse(f'{wrote}3 invoke txn [["r","x",null],["r","y",null]]\n3 ok txn [["r","x",1],["r","y",1]]')
     upheld = verdict(whole, "causal.weak")
     assert isinstance(upheld, Upheld)
     upheld.witness.recheck(whole)
-    with pytest.raises(NoWitness, match="no order of its past"):
+    with pytest.raises(InvalidWitness, match="no order of the causal past"):
         upheld.witness.recheck(torn)
 
 
@@ -197,7 +197,7 @@ def test_a_verdict_says_what_it_takes_keys_to_have_begun_with() -> None:
     found = decide(history, ["causal.weak"], outside="start")["causal.weak"]
     assert isinstance(found, Refuted)
     assert found.anomaly.kind == "overwritten-initial-read"
-    assert found.notes == ('key "x" is taken to have begun with 5',)
+    assert found.notes == ('the initial value of key "x" is assumed to be 5',)
 
 
 def test_in_an_excerpt_a_value_may_come_from_outside() -> None:
@@ -206,19 +206,19 @@ def test_in_an_excerpt_a_value_may_come_from_outside() -> None:
     assert word(found["causal.weak"]) == "upheld"
     undecided = found["causal.convergence"]
     assert isinstance(undecided, Undecided)
-    assert undecided.reason.startswith("unless somebody outside of this history wrote 1 again")
-    assert undecided.notes == ("1 of the values that were read came from outside of this history",)
+    assert undecided.reason.startswith("no order explains these operations unless an external client wrote 1 again")
+    assert undecided.notes == ("1 of the values read are assumed to come from external writes",)
 
 
 def test_clocks_that_would_not_fit_are_not_begun_with(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(order, "ENTRIES_MAX", 11)
-    verdicts = decide(READ_BACK, list(DEMANDS))
+    verdicts = decide(READ_BACK, list(CONDITIONS))
     assert {name: word(each) for name, each in verdicts.items() if word(each) != "undecided"} == {
         "causal.no-circularity": "upheld"
     }
     undecided = verdicts["causal.weak"]
     assert isinstance(undecided, Undecided)
-    assert "4 operations in 3 sessions take 12 entries, more than 11" in undecided.reason
+    assert "4 operations in 3 sessions need 12 entries (limit 11)" in undecided.reason
 
 
 # --- witnesses
@@ -236,7 +236,7 @@ def test_every_other_order_of_two_writes_and_their_readers_is_no_witness() -> No
     right = witness(history, "causal.convergence")
     assert right.order.tolist() == [0, 1, 2, 3]
     for wrong in ([1, 0, 2, 3], [0, 2, 1, 3], [0, 1, 3, 2], [0, 1, 2, 2], [0, 1, 2]):
-        with pytest.raises(NoWitness):
+        with pytest.raises(InvalidWitness):
             replace(right, order=np.array(wrong)).recheck(history)
 
 
@@ -244,11 +244,11 @@ def test_an_order_of_writes_that_a_reader_contradicts_is_no_witness() -> None:
     right = witness(READ_BACK, "causal.convergence")
     assert right.order.tolist().index(1) < right.order.tolist().index(0)
     writes_in_time = replace(right, order=np.array([0, 1, 2, 3]))
-    with pytest.raises(NoWitness, match="arbitrated after"):
+    with pytest.raises(InvalidWitness, match="arbitrated after"):
         writes_in_time.recheck(READ_BACK)
-    replace(writes_in_time, demand="past").recheck(READ_BACK)
-    with pytest.raises(NoWitness, match="had returned"):
-        replace(right, demand="real-time").recheck(READ_BACK)
+    replace(writes_in_time, condition="past").recheck(READ_BACK)
+    with pytest.raises(InvalidWitness, match="precedes it in real time"):
+        replace(right, condition="real-time").recheck(READ_BACK)
 
 
 @pytest.mark.parametrize("name", ["figure-3e", "initial-value-of-a-cause"])
@@ -256,5 +256,5 @@ def test_no_order_shows_that_an_overwritten_read_is_causal(name: str) -> None:
     history = read_history(KEPT / f"{name}.jsonl")
     order = np.arange(len(reads_from(history)))
     CausalWitness(order, "causes").recheck(history)
-    with pytest.raises(NoWitness, match="in its past"):
+    with pytest.raises(InvalidWitness, match="in its past"):
         CausalWitness(order, "past").recheck(history)

@@ -85,10 +85,10 @@ def test_the_story_of_a_lost_cause_says_how_it_came_about() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         'n1 posts a ("a") at 0 ms',
-        "n2 takes in a at 1 ns",
+        "n2 delivers a at 1 ns",
         'n2 posts b ("b") at 2 ns',
         "So a happened before b",
-        "Yet the clock {n1: 1} is not less than {n2: 1}",
+        "But the clock {n1: 1} is not less than {n2: 1}",
     )
 
 
@@ -99,8 +99,8 @@ def test_the_story_of_an_invented_cause_says_what_had_come_by_then() -> None:
     assert verdict.anomaly.story == (
         'n1 posts b ("b") at 2 ns',
         'n2 posts c ("c") at 3 ns',
-        "The clock {n1: 2} is less than {n1: 2, n2: 1}, as if b had happened before c",
-        "Yet no message of n1 after a had come to n2 by then",
+        "The clock {n1: 2} is less than {n1: 2, n2: 1}, which implies that b happened before c",
+        "But no message of n1 after a had reached n2 by then",
     )
 
 
@@ -119,5 +119,5 @@ def test_numbers_of_any_size_are_compared() -> None:
 @pytest.mark.parametrize("clock", [3, "n1", (("n1",),), (("n1", "one"),), ((1, 1),), (("n1", True),), None])
 def test_what_is_no_clock_is_malformed(clock: object) -> None:
     trace = Trace([Note(0, "n1", "posted", ("a", clock, None, "a"))], nodes=("n1",))  # type: ignore[arg-type]  # a clock that is none is the point
-    with pytest.raises(MalformedHistory, match="pairs of a node and a number"):
+    with pytest.raises(MalformedHistory, match=r"list of \[node, count\] pairs"):
         ClockCondition().check(trace)

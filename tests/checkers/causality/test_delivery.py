@@ -102,10 +102,10 @@ def test_the_story_can_be_checked_note_by_note() -> None:
     assert verdict.anomaly.kind == "shown-before-its-cause"
     assert verdict.anomaly.story == (
         'n1 posts q ("q") at 0 ms',
-        "n2 takes in q at 2 ns",
-        'n2 posts a ("a"), in answer to q at 4 ns',
+        "n2 delivers q at 2 ns",
+        'n2 posts a ("a"), in reply to q at 4 ns',
         "So q happened before a",
-        "Yet n3 shows a at 7 ns, and shows q only at 9 ns",
+        "But n3 shows a at 7 ns, and shows q only at 9 ns",
     )
 
 
@@ -116,9 +116,9 @@ def test_the_graph_is_a_cycle_with_a_reason_on_each_edge() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.graph is not None
     assert list(verdict.anomaly.graph.edges(data="reason")) == [
-        ('n1 posts q ("q")', "n2 takes in q", "its message"),
-        ("n2 takes in q", 'n2 posts a ("a"), in answer to q', "earlier at n2"),
-        ('n2 posts a ("a"), in answer to q', "n3 shows a", "its message"),
+        ('n1 posts q ("q")', "n2 delivers q", "its message"),
+        ("n2 delivers q", 'n2 posts a ("a"), in reply to q', "earlier at n2"),
+        ('n2 posts a ("a"), in reply to q', "n3 shows a", "its message"),
         ("n3 shows a", "n3 shows q", "earlier at n3"),
     ]
 
@@ -141,7 +141,7 @@ def test_upheld_carries_counts_and_the_clocks_of_the_checker() -> None:
     ("text", "reason"),
     [
         ("n2 delivered a", 'n2 takes in "a", which nobody has posted'),
-        ("n2 shown a", "n2 shows a, which nobody has posted"),
+        ("n2 shown a", "n2 shows a, which was never posted"),
         ("n1 posted a\nn2 posted a", 'two messages are called "a"'),
         ("n1 posted a {n1:1}\nn1 posted a {n1:2}", 'two messages are called "a"'),
     ],

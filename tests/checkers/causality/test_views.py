@@ -11,7 +11,7 @@ import networkx as nx
 import pytest
 
 from upheld.checkers.causality import decision, order
-from upheld.checkers.causality.witness import NoWitness
+from upheld.checkers.causality.witness import InvalidWitness
 from upheld.checkers.sequential import views
 from upheld.checkers.sequential.witness import Views
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, is_vacuous, word
@@ -118,7 +118,7 @@ def test_a_cycle_is_told_by_the_reads_that_imply_it() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "cyclic-view"
     because = (
-        "Session 1 must take {} before {}, because its read {} returned the value of key {} that {} wrote, "
+        "Session 1 must order {} before {}, because its read {} returned the value of key {} that {} wrote, "
         "and {} comes before {}"
     )
     assert verdict.anomaly.story == (
@@ -131,7 +131,7 @@ def test_a_cycle_is_told_by_the_reads_that_imply_it() -> None:
         "#4 comes after #2 in session 1",
         because.format("#2", "#0", "#4", '"x"', "#0", "#2", "#4"),
         because.format("#0", "#2", "#6", '"x"', "#2", "#0", "#6"),
-        "So no order suits session 1: #2 before #0, #0 before #2",
+        "So no order is valid for session 1: #2 before #0, #0 before #2",
     )
     assert verdict.anomaly.graph is not None
     assert any(set(cycle) == {0, 2} for cycle in nx.simple_cycles(verdict.anomaly.graph))
@@ -141,9 +141,7 @@ def test_a_read_of_the_initial_value_is_told_by_the_write_before_it() -> None:
     verdict = views.decide(history_of(sessions("wz1 wx1 wy1", "wx2 rz0 ry1 rx2")), [MEMORY])[MEMORY]
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "view-initial-read"
-    assert verdict.anomaly.story[-1] == (
-        'But #8 read what was there at first of key "z", before any write, #0 among them'
-    )
+    assert verdict.anomaly.story[-1] == ('But #8 read the initial value of key "z", so it comes before #0')
     assert verdict.anomaly.graph is not None
     assert not nx.is_directed_acyclic_graph(verdict.anomaly.graph)
     assert all(told["reason"] for _, _, told in verdict.anomaly.graph.edges(data=True))
@@ -175,9 +173,9 @@ def test_an_order_that_is_not_one_is_no_witness() -> None:
             views=tuple(replace(view, pairs=view.pairs[:, ::-1]) for view in verdict.witness.views),
         )
         verdict.witness.recheck(history)
-        with pytest.raises(NoWitness):
+        with pytest.raises(InvalidWitness):
             twisted.recheck(history)
-        with pytest.raises(NoWitness):
+        with pytest.raises(InvalidWitness):
             replace(forgetful, views=()).recheck(history)
 
 
@@ -382,4 +380,4 @@ def test_clocks_that_would_not_fit_are_not_begun_with(monkeypatch: pytest.Monkey
     history = parse("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1\n")
     found = views.decide(history, ["fifo.pram"])["fifo.pram"]
     assert isinstance(found, Undecided)
-    assert "2 operations in 2 sessions take 4 entries, more than 1" in found.reason
+    assert "2 operations in 2 sessions need 4 entries (limit 1)" in found.reason

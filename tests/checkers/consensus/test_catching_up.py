@@ -130,13 +130,13 @@ def test_an_upheld_verdict_says_how_many_members_were_asked() -> None:
 
 def test_stories_tell_what_was_known_and_who_learnt_it_late_or_never() -> None:
     assert story(JUDGE(evidence(trace(GOAL + "@1101 n3 committed 6 2", nodes=CLUSTER)))) == (
-        "By 1100 ms, 100 ms after 1000 ms, there had to be news at n3 that index 4 is committed.\n"
+        "By 1100 ms, 100 ms after 1000 ms, there had to be a commit of index 4 at n3.\n"
         "It came at 1101 ms.\n"
         "  at 10 ms: n1 committed (index 4, term 1)\n"
         "  at 1101 ms: n3 committed (index 6, term 2)"
     )
     assert story(JUDGE(evidence(trace(GOAL, nodes=CLUSTER)))) == (
-        "By 1100 ms, 100 ms after 1000 ms, there had to be news at n3 that index 4 is committed.\n"
+        "By 1100 ms, 100 ms after 1000 ms, there had to be a commit of index 4 at n3.\n"
         "  at 10 ms: n1 committed (index 4, term 1)\n"
         "It never came: nothing happened at any node after 1000 ms, and the run went on until 2000 ms."
     )

@@ -64,14 +64,14 @@ def test_stories_tell_who_holds_the_entry_and_whose_term_it_is_of() -> None:
         "  at 1 ms: n1 leads (term 2)\n"
         "  at 2 ms: n1 appended (index 1, term 2, command a)\n"
         "  at 3 ms: n1 committed (index 1, term 2)\n"
-        "A leader commits what a majority of the members holds durably."
+        "A leader may commit only entries that are durable on a majority of the members."
     )
     assert story(CommitByQuorum().check(trace(OLD + "n1 committed 1 1", nodes=CLUSTER))) == (
         "n1 leads in term 2, and commits up to index 1 of term 1:\n"
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 3 ms: n1 leads (term 2)\n"
         "  at 4 ms: n1 committed (index 1, term 1)\n"
-        "A leader commits by counting only an entry of its own term; earlier ones are committed below it."
+        "A leader may commit by counting replicas only in its own term; earlier entries commit indirectly."
     )
 
 
@@ -110,8 +110,8 @@ def test_a_commit_index_never_goes_back_in_one_life(text: str, expected: str) ->
 def test_the_story_of_a_commitment_taken_back_tells_both_and_what_lies_between() -> None:
     text = "n1 committed 5 2; n2 committed 1 1; n1 committed 2 2"
     assert story(CommitStands().check(trace(text, nodes=CLUSTER))) == (
-        "n1 takes back that indices 3 to 5 are committed:\n"
+        "n1 no longer considers indices 3 to 5 committed:\n"
         "  at 1 ms: n1 committed (index 5, term 2)\n"
         "  at 3 ms: n1 committed (index 2, term 2)\n"
-        "What is committed stays so: in one life of a node its commit index never goes back."
+        "A node's commit index must never decrease within an incarnation."
     )

@@ -110,20 +110,20 @@ def test_stories_quote_the_notes_and_the_operations() -> None:
         "Command 7 of c1 takes effect at two indices:\n"
         "  at 1 ms: n1 applied (index 1, term 1, command a, client c1, msg_id 7)\n"
         "  at 2 ms: n2 applied (index 2, term 1, command a, client c1, msg_id 7)\n"
-        "A command takes effect at most once."
+        "A command must take effect at most once."
     )
     assert story(AtMostOnce().check(trace("n1 applied 1 1 a c1 7; n1 applied 1 1 a c1 7"))).startswith(
         "Command 7 of c1 takes effect twice at n1:\n"
     )
     assert story(AtMostOnce().check(trace("n1 acknowledged 1 1 c1 7; n1 applied 2 1 b c2 1"))) == (
-        "Command 7 of c1 was acknowledged at index 1; index 2 was applied, and the command never:\n"
+        "Command 7 of c1 was acknowledged at index 1; index 2 was applied, but the command was not:\n"
         "  at 1 ms: n1 acknowledged (index 1, term 1, client c1, msg_id 7)\n"
         "  at 2 ms: n1 applied (index 2, term 1, command b, client c2, msg_id 1)\n"
-        "An acknowledged command takes effect exactly once."
+        "An acknowledged command must take effect exactly once."
     )
     assert story(TokensOnce().check(TWICE)) == (
-        "7 was sent once and is read twice:\n"
+        "7 was sent once but read twice:\n"
         '  process 0: append("x", 7)\n'
         '  process 1: read("x") -> [7,7]\n'
-        "What was sent once takes effect at most once."
+        "A request that was sent once must take effect at most once."
     )

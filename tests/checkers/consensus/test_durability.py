@@ -152,7 +152,7 @@ def test_a_story_tells_which_disks_can_hold_the_entry() -> None:
         "n1 acknowledges index 1 of term 1; of 3 disks only n1 may still have it:\n"
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 2 ms: n1 acknowledged (index 1, term 1, client c1, msg_id 1)\n"
-        "An acknowledged entry is on a majority of disks, and no restart loses it."
+        "An acknowledged entry must stay on a majority of disks, even across restarts."
     )
     lost = STORED + "n2 crash fault; n2 restart; n2 restored 1 n1 0 0"
     assert story(Durable().check(trace(lost, nodes=CLUSTER))) == (
@@ -160,7 +160,7 @@ def test_a_story_tells_which_disks_can_hold_the_entry() -> None:
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 3 ms: n1 acknowledged (index 1, term 1, client c1, msg_id 1)\n"
         "  at 6 ms: n2 restored (term 1, voted n1, last_index 0, snapshot_index 0)\n"
-        "An acknowledged entry is on a majority of disks, and no restart loses it."
+        "An acknowledged entry must stay on a majority of disks, even across restarts."
     )
 
 
@@ -202,8 +202,8 @@ def test_a_story_tells_who_leads() -> None:
         "n2 acknowledges an entry of term 1, in which n1 leads:\n"
         "  at 1 ms: n1 leads (term 1)\n"
         "  at 2 ms: n2 acknowledged (index 1, term 1, client c1, msg_id 1)\n"
-        "A write is acknowledged by the one leader of its entry's term."
+        "Only the leader of an entry's term may acknowledge it."
     )
     assert story(EntitledAnswers().check(trace("n2 acknowledged 1 1 c1 1"))).startswith(
-        "n2 acknowledges an entry of term 1, and has not led in it since it started:\n"
+        "n2 acknowledges an entry of term 1, but has not led that term since it started:\n"
     )

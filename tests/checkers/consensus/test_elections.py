@@ -74,13 +74,13 @@ def test_stories_quote_the_notes() -> None:
         "In term 2, n1 votes for n2 and for n3:\n"
         "  at 1 ms: n1 voted (term 2, candidate n2)\n"
         "  at 3 ms: n1 voted (term 2, candidate n3)\n"
-        "A node has one vote in a term, crash or no crash."
+        "A node may vote only once per term, even across crashes."
     )
     assert story(TermMonotone().check(trace("n1 term 7; n1 voted 6 n2"))) == (
         "n1 is in term 6 after it was in term 7:\n"
         "  at 1 ms: n1 term (term 7)\n"
         "  at 2 ms: n1 voted (term 6, candidate n2)\n"
-        "The current term of a node only grows."
+        "A node's current term must never decrease."
     )
 
 

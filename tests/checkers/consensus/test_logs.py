@@ -200,7 +200,7 @@ def test_a_leader_that_deletes_is_shown_with_what_it_deletes() -> None:
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 2 ms: n1 leads (term 2)\n"
         "  at 3 ms: n1 truncated (first_index 1)\n"
-        "A leader only appends to its log while it leads."
+        "A leader may only append to its log."
     )
 
 
@@ -210,7 +210,7 @@ def test_a_leader_that_overwrites_is_shown_with_both_entries() -> None:
         "  at 1 ms: n1 appended (index 1, term 1, command a)",
         "  at 2 ms: n1 leads (term 2)",
         "  at 3 ms: n1 appended (index 1, term 2, command b)",
-        "A leader only appends to its log while it leads.",
+        "A leader may only append to its log.",
     ]
 
 
@@ -219,17 +219,17 @@ def test_two_entries_of_one_index_and_term_are_shown_side_by_side() -> None:
         'At index 1, term 1, n1 has "a" and n2 has "b":\n'
         "  at 1 ms: n1 appended (index 1, term 1, command a)\n"
         "  at 2 ms: n2 appended (index 1, term 1, command b)\n"
-        "An index and a term stand for one entry."
+        "An index and a term must identify one entry."
     )
 
 
 def test_two_logs_are_shown_where_they_differ_first() -> None:
     text = "n1 appended 1 1 a; n1 appended 2 3 c; n2 appended 1 2 b; n2 appended 2 3 c"
     assert story(LogMatching().check(trace(text))) == (
-        'n1 has the entry of index 2, term 3, above "a" of term 1 at index 1; n2 has it above "b" of term 2 at index 1:\n'
+        'n1 has the entry of index 2, term 3, after "a" of term 1 at index 1; n2 has it after "b" of term 2 at index 1:\n'
         "  at 2 ms: n1 appended (index 2, term 3, command c)\n"
         "  at 4 ms: n2 appended (index 2, term 3, command c)\n"
-        "Logs that share an entry are the same up to it."
+        "Logs that share an entry must be identical up to that entry."
     )
 
 
@@ -260,5 +260,5 @@ def test_an_incomplete_leader_is_shown_with_the_commit_and_what_it_has_instead()
         "  at 3 ms: n1 committed (index 1, term 1)\n"
         "  at 4 ms: n2 appended (index 1, term 2, command b)\n"
         "  at 5 ms: n2 leads (term 3)\n"
-        "What is committed in a term is in the log of the leader of every higher term."
+        "An entry committed in a term must be in the log of every leader of a higher term."
     )

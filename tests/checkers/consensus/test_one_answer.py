@@ -44,7 +44,7 @@ def test_clients_are_told_one_value_that_was_proposed(operations: Operations, ex
 def test_the_story_shows_the_answers() -> None:
     assert (
         story(OneAnswer().check(history([("propose", 7, 7), ("propose", 8, 8)]))).splitlines()[0]
-        == "Two answers differ:"
+        == "Two operations returned different values:"
     )
 
 

@@ -175,13 +175,13 @@ def test_a_duel_is_two_proposers_that_begin_ballot_after_ballot_and_decide_nothi
 
 def test_stories_quote_the_notes() -> None:
     assert story(PromisesKept().check(trace('n1 promised [2,"n2"]; n1 accepted 1 [1,"n2"] a'))) == (
-        "n1 accepts at (1, n2) when it had promised (2, n2):\n"
+        "n1 accepts at (1, n2) after promising (2, n2):\n"
         '  at 1 ms: n1 promised (ballot [2,"n2"])\n'
         '  at 2 ms: n1 accepted (slot 1, ballot [1,"n2"], value a)\n'
-        "Below what it has promised, an acceptor does nothing."
+        "An acceptor must ignore ballots below its promise."
     )
     assert story(ChosenByQuorum().check(trace('n1 accepted 1 [1,"n1"] a; n1 decided 1 a', nodes=NODES))) == (
-        'n1 decides "a" for slot 1, which 1 of 3 nodes had accepted at one ballot, not more:\n'
+        'n1 decides "a" for slot 1, which only 1 of 3 nodes had accepted at one ballot:\n'
         '  at 1 ms: n1 accepted (slot 1, ballot [1,"n1"], value a)\n'
         "  at 2 ms: n1 decided (slot 1, value a)\n"
         "A value is chosen when a majority has accepted it at one ballot."
@@ -191,7 +191,7 @@ def test_stories_quote_the_notes() -> None:
         '  at 1 ms: n1 accepted (slot 1, ballot [1,"n1"], value a)\n'
         '  at 2 ms: n2 accepted (slot 1, ballot [1,"n1"], value a)\n'
         '  at 3 ms: n3 accepted (slot 1, ballot [2,"n3"], value b)\n'
-        "Once a value is chosen, every higher ballot has that value."
+        "Once a value is chosen, every higher ballot must have that value."
     )
     lost = QUORUM + "n1 acknowledged 1 0 c0 1; n2 crash f; n2 restored 1 n1 0 0"
     assert story(DecreesDurable().check(trace(lost, nodes=NODES))) == (
@@ -199,13 +199,13 @@ def test_stories_quote_the_notes() -> None:
         '  at 1 ms: n1 accepted (slot 1, ballot [1,"n1"], value a)\n'
         "  at 3 ms: n1 acknowledged (index 1, term 0, client c0, msg_id 1)\n"
         "  at 5 ms: n2 restored (term 1, voted n1, last_index 0, snapshot_index 0)\n"
-        "An acknowledged command is on a majority of disks, and no restart loses it."
+        "An acknowledged command must stay on a majority of disks, even across restarts."
     )
 
 
 @pytest.mark.parametrize("facts", ["7", '["one","n1"]', '[true,"n1"]', "[1]"])
 def test_a_ballot_that_is_no_number_with_a_node_is_no_evidence(facts: str) -> None:
-    with pytest.raises(MalformedHistory, match="the ballot is no number with a node"):
+    with pytest.raises(MalformedHistory, match=r"the ballot is not a \[number, node\] pair"):
         PromisesKept().check(trace(f"n1 promised {facts}"))
 
 

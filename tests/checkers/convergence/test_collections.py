@@ -123,7 +123,7 @@ RESTLESS = {
     "no final phase": (ADDED + "phases info heal\nphases info quiet\n", "there is no phase 'final'"),
     "phases in another order": (
         ADDED + "phases info quiet\nphases info heal\nphases info final\n",
-        "do not come in this order",
+        "are out of order",
     ),
     "a fault after the heal": (
         ADDED + "phases info heal\nnemesis info crash\nphases info quiet\nphases info final\n",
@@ -131,13 +131,13 @@ RESTLESS = {
     ),
     "an add that begins in quiet times": (
         "phases info heal\nphases info quiet\n" + ADDED + "phases info final\n",
-        "process 0: add(1) was not over",
+        "process 0: add(1) had not completed",
     ),
     "an add that is still waited for": (
         "0 invoke add 1\n" + QUIET + "0 ok add\n",
-        "process 0: add(1) was not over",
+        "process 0: add(1) had not completed",
     ),
-    "an add that nobody ended": ("0 invoke add 1\n" + QUIET, "process 0: add(1) -> ? was not over"),
+    "an add that nobody ended": ("0 invoke add 1\n" + QUIET, "process 0: add(1) -> ? had not completed"),
 }
 
 
@@ -205,7 +205,7 @@ def test_what_a_collection_holds_at_first_is_no_phantom() -> None:
 
 
 def test_a_read_that_shows_no_collection_is_malformed() -> None:
-    with pytest.raises(MalformedHistory, match="does not show a collection"):
+    with pytest.raises(MalformedHistory, match="did not return a collection"):
         PhantomFree().check(parse("1 invoke read\n1 ok read 7\n"))
 
 
@@ -222,7 +222,7 @@ def test_the_story_of_a_missing_element() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         "process 0: add(1) was acknowledged at event 1",
-        "The read of process 11 at n11 (event 9) is final and does not show 1",
+        "The read of process 11 at n11 (event 9) is final and does not contain 1",
         "The read of process 10 at n10 (event 7) is final and does",
     )
 
@@ -231,8 +231,8 @@ def test_the_story_of_divergent_reads() -> None:
     verdict = Convergent().check(final("[1,2]", "[2]"))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
-        "The system was quiet when these two final reads began, and they differ",
-        "Shown more often by the read of process 10 at n10 (event 7): 1",
+        "These two final reads differ although the system was quiescent",
+        "Returned more often by the read of process 10 at n10 (event 7): 1",
     )
 
 
@@ -240,8 +240,8 @@ def test_the_story_of_a_duplicate() -> None:
     verdict = DuplicateFree().check(final("[1,2,2]"))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
-        "2 was added once before the read ended: process 1: add(2)",
-        "The read of process 10 at n10 (event 7) shows it twice",
+        "2 was added once before the read completed: process 1: add(2)",
+        "The read of process 10 at n10 (event 7) contains it twice",
     )
 
 
@@ -249,8 +249,8 @@ def test_the_story_of_a_phantom() -> None:
     verdict = PhantomFree().check(final("[1,2,3]"))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
-        "The read of process 10 at n10 (event 7) shows 3",
-        "Nobody added it, or all who did were told that they failed",
+        "The read of process 10 at n10 (event 7) contains 3",
+        "It was never added, or every add of it failed",
     )
 
 

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.convergence import decision
-from upheld.checkers.convergence.columns import converged
+from upheld.checkers.convergence.columns import check_converged
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.verdict import Upheld, Verdict, describe
 from upheld.histories.event import MISSING, Kind
@@ -69,7 +69,7 @@ def history_of(random: Random, mishap: float) -> History:
 def slowly(history: History) -> Verdict:
     """The verdict without the fast way."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(decision, "converged", lambda *_, **__: None)
+        patch.setattr(decision, "check_converged", lambda *_, **__: None)
         return decide(history, [VISIBILITY])[VISIBILITY]
 
 
@@ -87,4 +87,4 @@ def test_the_fast_way_is_taken_where_nothing_is_wrong() -> None:
     histories = [history_of(Random(seed), 0.0) for seed in range(60)]
     upheld = [each for each in histories if isinstance(slowly(each), Upheld)]
     assert len(upheld) > 40
-    assert all(converged(each, adds=("add",), read="read") for each in upheld)
+    assert all(check_converged(each, adds=("add",), read="read") for each in upheld)

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from upheld.checkers.convergence.decision import decide
-from upheld.checkers.convergence.witness import Ending, WitnessFails
+from upheld.checkers.convergence.witness import FinalState, InvalidFinalState
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import Header, History
@@ -107,7 +107,7 @@ def test_eventual_visibility(text: str, expected: str) -> None:
 def test_what_is_neither_a_collection_nor_a_register_names_the_operation(text: str, operation: str) -> None:
     verdict = visibility(text)
     assert isinstance(verdict, Undecided)
-    assert verdict.reason == f"not applicable: {operation} belongs neither to a collection nor to a register"
+    assert verdict.reason == f"not applicable: {operation} is neither a collection nor a register operation"
 
 
 def test_strong_convergence_is_refuted_with_visibility_and_cannot_be_upheld_by_a_history() -> None:
@@ -115,7 +115,7 @@ def test_strong_convergence_is_refuted_with_visibility_and_cannot_be_upheld_by_a
     assert isinstance(decide(fine, BOTH)["eventual.visibility"], Upheld)
     strong = decide(fine, BOTH)["eventual.strong"]
     assert isinstance(strong, Undecided)
-    assert "needs the states of replicas" in strong.reason
+    assert "needs replica states" in strong.reason
     assert strong.consistency == "eventual.strong"
     refuted = decide(parse(OVERLOOKED["never added, and shown everywhere"][0]), BOTH)
     assert {name: kind_of(verdict) for name, verdict in refuted.items()} == dict.fromkeys(BOTH, "phantom")
@@ -131,7 +131,7 @@ def test_an_unknown_start_may_hold_anything_and_says_so() -> None:
     text = OVERLOOKED["never added, and shown everywhere"][0]
     verdict = visibility(text, outside="start")
     assert isinstance(verdict, Upheld)
-    assert verdict.notes[0] == "1 elements that nobody added are taken to have been there at first"
+    assert verdict.notes[0] == "1 elements that no operation added are assumed to be initial elements"
     assert kind_of(visibility(OVERLOOKED["missing at b's last read, there at a's later one"][0], outside="start")) == (
         "missing-update"
     )
@@ -150,7 +150,7 @@ def test_the_witness_is_checked_against_the_events() -> None:
     history = parse(CASES["all came"][0])
     verdict = decide(history, BOTH)["eventual.visibility"]
     assert isinstance(verdict, Upheld)
-    assert isinstance(verdict.witness, Ending)
+    assert isinstance(verdict.witness, FinalState)
     verdict.witness.recheck(history)
 
 
@@ -165,15 +165,15 @@ def test_the_witness_is_checked_against_the_events() -> None:
     ids=["a read differs", "an element more", "an add is lost", "no final read"],
 )
 def test_a_witness_of_another_history_fails(text: str) -> None:
-    witness = Ending({None: (1, 2)}, adds=("add",), removes=("remove",), read="read")
-    with pytest.raises(WitnessFails):
+    witness = FinalState({None: (1, 2)}, adds=("add",), removes=("remove",), read="read")
+    with pytest.raises(InvalidFinalState):
         witness.recheck(parse(text))
 
 
 def test_a_witness_that_shows_what_nobody_added_fails() -> None:
     text = ADDED + QUIET + read(1, "[1,2,3]", "a") + read(2, "[1,2,3]", "b")
-    witness = Ending({None: (1, 2, 3)}, adds=("add",), removes=("remove",), read="read")
-    with pytest.raises(WitnessFails, match="comes from nowhere"):
+    witness = FinalState({None: (1, 2, 3)}, adds=("add",), removes=("remove",), read="read")
+    with pytest.raises(InvalidFinalState, match="was never added"):
         witness.recheck(parse(text))
 
 

@@ -136,10 +136,10 @@ def test_the_story_of_a_message_that_is_stuck() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         'process 0: add("a") was acknowledged at 15 ns',
-        "Every node has to show it from 150 ns on",
-        "n2 does not show it when the record ends at 300 ns",
+        "Every node must show it from 150 ns on",
+        "n2 does not show it when the run ends at 300 ns",
         "Nothing has changed at any node since 10 ns (n1 shows id-a)",
-        "What is under way for 30 ns has arrived, so nothing will come",
+        "After 30 ns without a change, no more messages can arrive",
     )
 
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.registers import FinalValues
-from upheld.checkers.convergence.witness import WitnessFails
+from upheld.checkers.convergence.witness import InvalidFinalState
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, word
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -97,7 +97,7 @@ def test_the_story_of_two_replicas_that_differ() -> None:
     verdict = judged(parse(WRITTEN + QUIET + finals("1", "2")))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
-        "The system was quiet when these two final reads began, and they differ",
+        "These two final reads differ although the system was quiescent",
         "Process 10: read() -> 1 at a (event 7)",
         "Process 11: read() -> 2 at b (event 9)",
     )
@@ -109,7 +109,7 @@ def test_the_witness_is_what_final_reads_return() -> None:
     assert isinstance(verdict, Upheld)
     assert verdict.witness == FinalValues({None: 1})
     verdict.witness.recheck(history)
-    with pytest.raises(WitnessFails):
+    with pytest.raises(InvalidFinalState):
         FinalValues({None: 2}).recheck(history)
 
 

@@ -75,9 +75,9 @@ def test_the_story_of_a_remove_that_does_not_arrive() -> None:
     verdict = Lossless().check(parse(text))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
-        "process 0: add(1) was over at event 1",
+        "process 0: add(1) completed at event 1",
         "process 1: remove(1) was acknowledged at event 3",
-        "The read of process 8 at b (event 9) is final and shows 1",
+        "The read of process 8 at b (event 9) is final and contains 1",
         "The read of process 9 at a (event 7) is final and does not",
     )
     assert verdict.anomaly.history is not None

@@ -79,7 +79,7 @@ def test_the_story_shows_the_first_field_in_which_two_states_differ() -> None:
     )
     verdict = StronglyConvergent().check(Trace(notes))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0] == 'a and b have taken in the same updates ("y", "x") and are in two states'
+    assert verdict.anomaly.story[0] == 'a and b have merged the same updates ("y", "x") but have different states'
     assert verdict.anomaly.story[-1] == "The first field in which they differ is sum: 7 at a, 8 at b"
 
 
@@ -142,9 +142,9 @@ def test_an_update_that_a_replica_lacks_when_the_final_phase_begins_is_missing()
     assert verdict.anomaly.kind == "missing-update"
     assert verdict.anomaly.story == (
         'process 0: add("x") was acknowledged at event 1',
-        'a had taken in "x" at 1 ns',
-        "b has not taken it in when the final phase begins at 90 ns",
-        "The last message from a came to b at 30 ns",
+        'a merged "x" at 1 ns',
+        "b has not merged it when the final phase begins at 90 ns",
+        "The last message from a reached b at 30 ns",
     )
 
 
@@ -185,7 +185,7 @@ def test_an_operation_may_be_told_the_name_of_its_update() -> None:
     evidence = Evidence(parse(text), Trace([merged(1, "a", "y"), merged(1, "b", "y")], nodes=("a", "b")))
     verdict = TakenInEverywhere(name_of=lambda operation: operation.result)(evidence)
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[1] == "No replica ever took it in"
+    assert verdict.anomaly.story[1] == "No replica ever merged it"
 
 
 def test_quiescence_is_declared_and_checked() -> None:

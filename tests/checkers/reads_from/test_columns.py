@@ -9,11 +9,11 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.reads_from.columns import trace_columns
-from upheld.checkers.reads_from.reading import Parts
-from upheld.checkers.reads_from.traced import OUTSIDE, NotApplicable, Outside, ReadsFrom, part_of
-from upheld.checkers.reads_from.tracing import reads_from, trace_operations
-from upheld.checkers.reads_from.transactions import trace_transactions
+from upheld.checkers.reads_from.columns import infer_from_columns
+from upheld.checkers.reads_from.inference import infer_from_operations, reads_from
+from upheld.checkers.reads_from.reading import Subhistories
+from upheld.checkers.reads_from.traced import OUTSIDE, NotApplicable, Outside, ReadsFrom, restrict
+from upheld.checkers.reads_from.transactions import infer_from_transactions
 from upheld.histories.event import MISSING, Event, Kind, Missing
 from upheld.histories.history import Header, History, NilRead
 from upheld.histories.values import Value
@@ -59,9 +59,9 @@ def plain(found: ReadsFrom) -> dict[str, object]:
 
 @given(histories(), st.sampled_from(("nothing", "start", "anything")))
 def test_what_the_fast_way_finds_the_general_one_finds_too(history: History, outside: Outside) -> None:
-    found = trace_columns(history, outside)
+    found = infer_from_columns(history, outside)
     if found is not None:
-        assert plain(found) == plain(trace_operations(history, outside))
+        assert plain(found) == plain(infer_from_operations(history, outside))
 
 
 @st.composite
@@ -94,9 +94,9 @@ def outcome(trace: Callable[[History, Outside], ReadsFrom], history: History, ou
 
 @given(transactions(), st.sampled_from(("nothing", "start", "anything")))
 def test_what_is_found_in_all_transactions_at_once_is_found_one_by_one(history: History, outside: Outside) -> None:
-    found = trace_transactions(history, outside)
+    found = infer_from_transactions(history, outside)
     if found is not None:
-        assert plain(found) == outcome(trace_operations, history, outside)
+        assert plain(found) == outcome(infer_from_operations, history, outside)
 
 
 @given(st.lists(st.sampled_from(("read", "write")), max_size=12))
@@ -108,7 +108,7 @@ def test_the_fast_way_is_taken_where_every_read_has_its_write(actions: list[str]
         asked, told = (number, MISSING) if action == "write" else (MISSING, held)
         events.append(Event(index=0, process=number % 2, kind=Kind.INVOKE, action=action, value=asked))
         events.append(Event(index=0, process=number % 2, kind=Kind.OK, action=action, value=told))
-    assert trace_columns(History.of_events(events), "nothing") is not None
+    assert infer_from_columns(History.of_events(events), "nothing") is not None
 
 
 @given(histories(), st.sampled_from(("nothing", "anything")), st.data())
@@ -117,11 +117,11 @@ def test_a_part_is_what_tracing_finds_in_it(history: History, outside: Outside, 
         traced = reads_from(history, outside=outside)
     except NotApplicable:
         return
-    parts = Parts(traced)
+    parts = Subhistories(traced)
     inside = [each for each in parts.invocations if each != OUTSIDE]
     chosen = parts.closed(data.draw(st.sets(st.sampled_from(inside))) if inside else ())
     again = reads_from(parts.history(chosen), outside=outside)
-    part = part_of(
+    part = restrict(
         traced, np.array([row for row, each in enumerate(parts.invocations) if each in chosen], dtype=np.int64)
     )
     assert part is not None

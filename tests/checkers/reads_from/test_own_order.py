@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.reads_from.own_order import fits_together
+from upheld.checkers.reads_from.own_order import has_common_order
 from upheld.checkers.staleness.decision import decide
 from upheld.checkers.verdict import word
 from upheld.histories.history import Header, History
@@ -46,5 +46,5 @@ def test_orders_that_contradict_each_other_through_two_clients_do_not_fit_togeth
         next(each.invocation for each in history.operations if (each.action, each.key) == wanted)
         for wanted in (("write", "x"), ("read", "y"), ("write", "y"), ("read", "x"))
     )
-    assert not fits_together(history, [[read_x, write_x], [read_y, write_y]])
-    assert fits_together(history, [[write_x, read_x], [read_y, write_y]])
+    assert not has_common_order(history, [[read_x, write_x], [read_y, write_y]])
+    assert has_common_order(history, [[write_x, read_x], [read_y, write_y]])

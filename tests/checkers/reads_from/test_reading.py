@@ -7,9 +7,9 @@ from itertools import combinations
 
 import pytest
 
-from upheld.checkers.reads_from.reading import Parts, findings, minimal_anomaly, operations_of
+from upheld.checkers.reads_from.inference import reads_from
+from upheld.checkers.reads_from.reading import Subhistories, minimal_anomaly, operations_of, verdict_metadata
 from upheld.checkers.reads_from.traced import ReadsFrom
-from upheld.checkers.reads_from.tracing import reads_from
 from upheld.checkers.verdict import Anomaly
 from upheld.histories.notation import parse
 
@@ -41,7 +41,7 @@ def left(traced: ReadsFrom, size: int) -> frozenset[int]:
 
 
 def test_a_part_holds_all_that_its_reads_rest_on() -> None:
-    parts = Parts(reads_from(HANDED_ON))
+    parts = Subhistories(reads_from(HANDED_ON))
     assert parts.closed({4}) == {0, 2, 4}
     assert parts.closed({8}) == {6, 8}
     assert [each.invocation for each in parts.history({0, 4}).operations] == [0, 4]
@@ -50,7 +50,7 @@ def test_a_part_holds_all_that_its_reads_rest_on() -> None:
 @pytest.mark.parametrize("size", [1, 2, 3, 4])
 def test_no_operation_that_is_left_can_be_left_out(size: int) -> None:
     traced = reads_from(HANDED_ON)
-    parts, chosen = Parts(traced), left(traced, size)
+    parts, chosen = Subhistories(traced), left(traced, size)
     assert parts.find_in(chosen, partial(many, size)) is not None
     for each in chosen:
         assert parts.find_in(chosen - {each}, partial(many, size)) is None
@@ -61,7 +61,7 @@ def test_transactions_that_read_from_each_other_are_left_together() -> None:
 
 
 def test_a_part_in_which_a_read_lost_its_write_shows_nothing() -> None:
-    parts = Parts(reads_from(HANDED_ON))
+    parts = Subhistories(reads_from(HANDED_ON))
     shown = {
         chosen
         for size in range(1, 6)
@@ -76,20 +76,24 @@ def test_findings_count_what_took_effect() -> None:
     text = (
         "0 invoke write x: 1\n0 info write x:\n1 invoke read x:\n1 ok read x: 1\n2 invoke write x: 2\n2 fail write x:\n"
     )
-    told = findings(reads_from(parse(text)), checker="c", consistency="m", method="by hand")
+    told = verdict_metadata(reads_from(parse(text)), checker="c", consistency="m", method="by hand")
     assert told["operations"] == 2
     assert told["evidence"] == {"sessions": 2, "keys": 1, "reads": 1, "writes": 1, "promoted": 1}
 
 
 def test_findings_name_what_is_taken_for_granted() -> None:
     text = "".join(f"0 invoke read {key}:\n0 ok read {key}: 1\n" for key in "abcde")
-    told = findings(reads_from(parse(text), outside="start"), checker="c", consistency="m", method="by hand")
+    told = verdict_metadata(reads_from(parse(text), outside="start"), checker="c", consistency="m", method="by hand")
     assert told["notes"] == (
-        "; ".join([*(f'key "{key}" is taken to have begun with 1' for key in "abc"), "and 2 more keys likewise"]),
+        "; ".join(
+            [*(f'the initial value of key "{key}" is assumed to be 1' for key in "abc"), "likewise for 2 more keys"]
+        ),
     )
-    excerpt = findings(reads_from(parse(text), outside="anything"), checker="c", consistency="m", method="by hand")
+    excerpt = verdict_metadata(
+        reads_from(parse(text), outside="anything"), checker="c", consistency="m", method="by hand"
+    )
     assert excerpt["operations"] == 5
-    assert excerpt["notes"] == ("5 of the values that were read came from outside of this history",)
+    assert excerpt["notes"] == ("5 of the values read are assumed to come from external writes",)
 
 
 def test_operations_come_in_the_order_in_which_they_began() -> None:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from upheld.checkers.reads_from.inference import reads_from
 from upheld.checkers.reads_from.traced import INITIAL, NEVER, NotApplicable, Outside, ReadsFrom
-from upheld.checkers.reads_from.tracing import reads_from
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -24,7 +24,7 @@ def sources(found: ReadsFrom) -> list[tuple[int, int]]:
 
 def oddities(found: ReadsFrom) -> list[tuple[str, int, object]]:
     """The kind, the reader and the value of each."""
-    return [(odd.kind, odd.reader, odd.value) for odd in found.oddities]
+    return [(odd.kind, odd.reader, odd.value) for odd in found.read_anomalies]
 
 
 def txn(process: int, steps: str, kind: str = "ok") -> str:
@@ -66,7 +66,7 @@ def test_a_transaction_reads_from_others_and_shows_the_last_of_its_writes() -> N
     found = traced(text)
     assert sources(found) == [(1, 0), (1, 0)]
     assert [found.keys[key] for _, key in found.writes.tolist()] == ["x", "y"]
-    assert found.oddities == ()
+    assert found.read_anomalies == ()
 
 
 # --- what nobody completed
@@ -118,7 +118,7 @@ def test_a_value_that_its_transaction_wrote_again_in_the_end_is_not_intermediate
 def test_a_key_may_have_started_as_one_value_that_nobody_wrote() -> None:
     found = traced("0 invoke read\n0 ok read 9\n1 invoke read\n1 ok read 8\n", outside="start")
     assert sources(found) == [(0, INITIAL)]
-    assert found.started_as == ((None, 9),)
+    assert found.initial_values == ((None, 9),)
     assert oddities(found) == [("thin-air", 1, 8)]
 
 
@@ -127,7 +127,7 @@ def test_in_an_excerpt_somebody_else_wrote_what_nobody_wrote() -> None:
     assert sources(found) == [(0, 2), (1, 2)]
     assert found.numbers.tolist() == [0, 1, -1]
     assert found.sessions[found.session.tolist()[2]] is None
-    assert found.oddities == ()
+    assert found.read_anomalies == ()
 
 
 # --- what does not apply
@@ -142,7 +142,7 @@ def test_a_value_that_two_wrote_does_not_apply_once_it_is_read() -> None:
 
 
 def test_a_value_that_was_written_and_there_at_first_does_not_apply_once_it_is_read() -> None:
-    with pytest.raises(NotApplicable, match="null was written, and there at first"):
+    with pytest.raises(NotApplicable, match="null is both written and the initial value"):
         traced("0 invoke write null\n0 ok write\n1 invoke read\n1 ok read null\n")
 
 
@@ -158,7 +158,7 @@ def test_an_operation_that_neither_reads_nor_writes_does_not_apply() -> None:
 
 
 def test_a_step_that_is_neither_a_read_nor_a_write_is_malformed() -> None:
-    with pytest.raises(MalformedHistory, match="is neither"):
+    with pytest.raises(MalformedHistory, match="a transaction step must be"):
         traced(txn(0, '[["append","x",1]]'))
 
 

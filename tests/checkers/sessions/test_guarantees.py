@@ -12,12 +12,12 @@ import pytest
 
 from upheld.checkers.causality import order
 from upheld.checkers.causality.witness import CausalWitness
+from upheld.checkers.reads_from.inference import reads_from
 from upheld.checkers.reads_from.traced import Outside
-from upheld.checkers.reads_from.tracing import reads_from
-from upheld.checkers.sessions.decision import _judging, _verdict, decide
-from upheld.checkers.sessions.execution import LIMIT, Visibility, explain
+from upheld.checkers.sessions.decision import _make_checker, _verdict, decide
+from upheld.checkers.sessions.execution import WRITE_PAIRS_MAX, AbstractExecution, find_execution
+from upheld.checkers.sessions.graph import SessionGraph
 from upheld.checkers.sessions.guarantees import FOUR, MODELS, THREE, Guarantees, Scope, combinations
-from upheld.checkers.sessions.steps import Steps
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.history import History
 from upheld.histories.notation import parse
@@ -35,9 +35,14 @@ class GuaranteesReport:
 
 
 def guarantees(
-    history: History, *, scope: Scope = "global", outside: Outside = "nothing", weak: bool = False, limit: int = LIMIT
+    history: History,
+    *,
+    scope: Scope = "global",
+    outside: Outside = "nothing",
+    weak: bool = False,
+    limit: int = WRITE_PAIRS_MAX,
 ) -> GuaranteesReport:
-    judging = _judging(history, outside, limit)
+    judging = _make_checker(history, outside, limit)
     wanted = tuple(combinations(weak=weak))
     verdicts = {each.names: _verdict(judging, each, scope, history) for each in wanted}
     refuted = [each for each in wanted if isinstance(verdicts[each.names], Refuted)]
@@ -141,7 +146,7 @@ def test_beyond_the_limit_nobody_knows() -> None:
     assert isinstance(guarantees(of).verdicts["read-your-writes",], Upheld)
     limited = guarantees(of, limit=1).verdicts["read-your-writes",]
     assert isinstance(limited, Undecided)
-    assert limited.reason == "more than 1 pairs of writes that no session orders"
+    assert limited.reason == "more than 1 pairs of writes are unordered by session order"
 
 
 # --- anomalies
@@ -153,11 +158,11 @@ def test_a_cycle_is_told_in_sentences_that_one_can_check() -> None:
     assert found.evidence["refuted"] == ["monotonic-reads", "monotonic-writes"]
     assert found.anomaly.kind == "session-guarantee-cycle"
     assert found.anomaly.story[-1] == (
-        'So #6 saw the write of #0, and read what was there of key "x" at first, before any write: '
+        'So #6 saw the write of #0 but read the initial value of key "x": '
         "monotonic reads and monotonic writes cannot hold"
     )
     assert '#4 read the value of key "y" that #2 wrote' in found.anomaly.story
-    assert "in session 1 #6 follows #4: it sees all that #4 saw (monotonic reads)" in found.anomaly.story
+    assert "in session 1 #6 follows #4: it sees every write that #4 saw (monotonic reads)" in found.anomaly.story
 
 
 @pytest.mark.parametrize("of", [STALE, FLIP, OPPOSITE, LATE, BEHIND, HEARSAY, CIRCLE])
@@ -189,12 +194,12 @@ def test_a_witness_is_rechecked_and_a_wrong_one_is_not_believed() -> None:
     found = verdict(of, "session.four.local")
     assert isinstance(found, Upheld)
     found.witness.recheck(of)
-    explanation = found.witness.explanation
+    explanation = found.witness.execution
     backwards = replace(explanation, orders=tuple(order[::-1] for order in explanation.orders))
     with pytest.raises(ValueError, match="ordered before what it must follow"):
-        replace(found.witness, explanation=backwards).recheck(of)
-    explanation.sight.limits = 0 * explanation.sight.limits
-    with pytest.raises(ValueError, match="the witness does not hold"):
+        replace(found.witness, execution=backwards).recheck(of)
+    explanation.visibility.limits = 0 * explanation.visibility.limits
+    with pytest.raises(ValueError, match="invalid witness"):
         found.witness.recheck(of)
 
 
@@ -202,7 +207,7 @@ def test_a_witness_has_an_order_of_writes_for_each_session_that_reads() -> None:
     of = history("0 write x 1", "1 write x 2", "2 read x null", "0 read x 2", "1 read x 1")
     found = verdict(of, "session.four.local")
     assert isinstance(found, Upheld)
-    assert len(found.witness.explanation.orders) == 3
+    assert len(found.witness.execution.orders) == 3
     found.witness.recheck(of)
 
 
@@ -211,7 +216,7 @@ def test_causal_convergence_shows_all_guarantees_at_once() -> None:
     upheld = {name: found.witness for name, found in decide(of, list(MODELS)).items() if isinstance(found, Upheld)}
     assert {"session.three.global", "session.three.local", "session.four.local"} < upheld.keys()
     witnesses = list(upheld.values())
-    assert all(isinstance(witness, CausalWitness) and witness.demand == "arbitration" for witness in witnesses)
+    assert all(isinstance(witness, CausalWitness) and witness.condition == "arbitration" for witness in witnesses)
     witnesses[0].recheck(of)
 
 
@@ -222,7 +227,7 @@ def test_a_guarantee_that_no_observation_could_have_refuted_is_said_to_be_vacuou
     found = verdict(BEHIND, "session.read-your-writes")
     assert isinstance(found, Undecided)
     assert found.is_vacuous
-    assert found.reason.startswith("nothing was proven: whatever these reads had returned")
+    assert found.reason.startswith("nothing was proven: the guarantee would hold whichever writes")
     assert guarantees(BEHIND).vacuous == (
         "read-your-writes",
         "monotonic-reads",
@@ -236,12 +241,12 @@ def test_a_guarantee_that_no_observation_could_have_refuted_is_said_to_be_vacuou
 def test_vacuous_is_what_holds_whatever_the_reads_had_returned(seed: int) -> None:
     of = defined.a_history(seed, cas=seed % 2 == 1, most=6)
     traced = reads_from(of)
-    if traced.oddities or len(traced.reads) > 4:
+    if traced.read_anomalies or len(traced.reads) > 4:
         return
     told = guarantees(of).vacuous
     for wanted in combinations():
         if len(wanted.names) == 1 and not isinstance(guarantees(of).verdicts[wanted.names], Refuted):
-            is_exact = not (wanted.following and np.isin(traced.reads[:, 0], traced.writes[:, 0]).any())
+            is_exact = not (wanted.writes_follow_reads and np.isin(traced.reads[:, 0], traced.writes[:, 0]).any())
             assert (wanted.names[0] in told) == (is_exact and defined.holds_for_all_readings(traced, wanted)), wanted
 
 
@@ -251,15 +256,20 @@ def test_vacuous_is_what_holds_whatever_the_reads_had_returned(seed: int) -> Non
 @pytest.mark.parametrize("seed", range(45))
 def test_the_checker_says_what_the_definition_says(seed: int) -> None:
     traced = reads_from(defined.a_history(seed, transactions=seed % 3 == 1, cas=seed % 3 == 2))
-    if traced.oddities:
+    if traced.read_anomalies:
         return
-    steps = Steps(traced)
+    steps = SessionGraph(traced)
     scopes: tuple[Scope, ...] = ("global", "local")
-    wanted = [THREE, FOUR, *(each for each, _ in MODELS.values()), Guarantees(own=True, joined=True, following=True)]
+    wanted = [
+        THREE,
+        FOUR,
+        *(each for each, _ in MODELS.values()),
+        Guarantees(read_your_writes=True, strong_writes_follow_reads=True, writes_follow_reads=True),
+    ]
     for each in [*wanted, *combinations(), *combinations(weak=True)][seed % 3 :: 3]:
         for scope in scopes:
-            found = explain(steps, each, scope)
-            assert isinstance(found, Visibility) == defined.allows(traced, each, scope), (each.names, scope)
+            found = find_execution(steps, each, scope)
+            assert isinstance(found, AbstractExecution) == defined.allows(traced, each, scope), (each.names, scope)
 
 
 @pytest.mark.parametrize("seed", range(24))
@@ -275,4 +285,4 @@ def test_clocks_that_would_not_fit_are_not_begun_with(monkeypatch: pytest.Monkey
     history = parse("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1\n")
     for found in decide(history, list(MODELS)).values():
         assert isinstance(found, Undecided)
-        assert "more than 1; judge a part of the history" in found.reason
+        assert "(limit 1); check part of the history" in found.reason

@@ -26,19 +26,19 @@ def allows(traced: ReadsFrom, wanted: Guarantees, scope: Scope = "global") -> bo
     sees: Pairs = {(source, reader) for reader, _, source in reads if source != INITIAL}
     while True:
         more: Pairs = set()
-        if wanted.own:
+        if wanted.read_your_writes:
             more |= {(a, b) for a, b in so if a in writers and b in readers}
-        if wanted.carry:
+        if wanted.monotonic_reads:
             more |= {(w, b) for w, a in sees for c, b in so if c == a and b in readers}
-        if wanted.together:
+        if wanted.strong_monotonic_writes:
             more |= {(a, r) for w, r in sees for a, b in so if b == w and a in writers}
-        if wanted.joined:
+        if wanted.strong_writes_follow_reads:
             more |= {(v, r) for w, r in sees for a, b in follows if b == w for v, c in sees if c == a}
         if more <= sees:
             break
         sees |= more
-    order: Pairs = {(a, b) for a, b in so if a in writers and b in writers and wanted.ordered}
-    order |= {(w, b) for w, a in sees for c, b in follows if c == a and b in writers and wanted.following}
+    order: Pairs = {(a, b) for a, b in so if a in writers and b in writers and wanted.monotonic_writes}
+    order |= {(w, b) for w, a in sees for c, b in follows if c == a and b in writers and wanted.writes_follow_reads}
     for session in {*traced.session.tolist()} if scope == "local" else {None}:
         needed = set(order)
         for reader, key, source in reads:

@@ -9,7 +9,7 @@ import pytest
 
 from upheld.checkers.reads_from.traced import Outside
 from upheld.checkers.staleness.decision import NoStalerThan, decide
-from upheld.checkers.staleness.witness import Faulty, Orders
+from upheld.checkers.staleness.witness import InvalidStalenessWitness, Orders
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.errors import UsageError
 from upheld.histories.history import EMPTY_HEADER, Header
@@ -89,7 +89,7 @@ def test_a_cas_that_nobody_completed_has_read_where_somebody_read_from_it() -> N
     found = verdict("register.regular", unseen + read(2, 4, 5))
     assert kind(found) == "stale-read"
     assert isinstance(found, Refuted)
-    assert any("took effect, since" in sentence for sentence in found.anomaly.story)
+    assert any("took effect, because" in sentence for sentence in found.anomaly.story)
     assert found.anomaly.history is not None
     assert len(found.anomaly.history.operations) == 3
 
@@ -172,8 +172,8 @@ def test_one_bound_that_means_something_is_to_be_given(options: dict[str, int]) 
     ("text", "header", "models", "why"),
     [
         (ONE_BEHIND, Header(order="time", clocks=2), ALL, "clocks"),
-        ("0 invoke read\n0 ok read null\n", EMPTY_HEADER, ALL[3:], "without a time"),
-        (read("null", 9, 8), EMPTY_HEADER, ALL[3:], "times go back"),
+        ("0 invoke read\n0 ok read null\n", EMPTY_HEADER, ALL[3:], "a timestamp on every event"),
+        (read("null", 9, 8), EMPTY_HEADER, ALL[3:], "nondecreasing timestamps"),
         ("0 invoke cas [null,1] time=0\n0 ok cas true time=1\n", EMPTY_HEADER, ALL[2:], "both reads and writes"),
         ('0 invoke txn [["w","x",1],["w","y",1]]\n0 ok txn [["w","x",1],["w","y",1]]\n', EMPTY_HEADER, ALL, "several keys"),
         ('0 invoke txn [["r","x",null],["r","x",null]]\n0 ok txn [["r","x",null],["r","x",null]]\n', EMPTY_HEADER, ALL, "several times"),
@@ -196,7 +196,7 @@ def test_what_a_register_began_with_may_be_left_open() -> None:
     found = verdict("register.k-atomic", text, outside="start")
     assert isinstance(found, Upheld)
     assert found.evidence["k"] == 2
-    assert any("it is taken to have begun with 7" in note for note in found.notes)
+    assert any("the initial value is assumed to be 7" in note for note in found.notes)
     found.witness.recheck(parse(text))
 
 
@@ -205,7 +205,7 @@ def test_a_value_from_outside_may_have_been_written_at_any_time() -> None:
     found = verdict("register.k-atomic", text, outside="anything")
     assert isinstance(found, Upheld)
     assert found.evidence["k"] == 1
-    assert any("came from outside" in note for note in found.notes)
+    assert any("come from external writes" in note for note in found.notes)
 
 
 def test_what_a_read_during_a_write_returned_does_not_tell_what_a_safe_register_began_with() -> None:
@@ -222,7 +222,7 @@ def test_nothing_refutes_a_safe_register_in_an_excerpt() -> None:
 def test_in_an_excerpt_somebody_else_may_have_written_an_old_value_again() -> None:
     found = verdict("register.regular", ONE_BEHIND, outside="anything")
     assert isinstance(found, Undecided)
-    assert "unless somebody outside of this history wrote" in found.reason
+    assert "unless an external client wrote" in found.reason
 
 
 # --- what verdicts rest on
@@ -234,7 +234,7 @@ def test_a_witness_for_another_history_is_found_out(model: str) -> None:
     found = verdict(model, fresh)
     assert isinstance(found, Upheld)
     found.witness.recheck(parse(fresh))
-    with pytest.raises(Faulty):
+    with pytest.raises(InvalidStalenessWitness):
         found.witness.recheck(parse(ONE_BEHIND))
 
 
@@ -242,7 +242,7 @@ def test_a_witness_for_another_history_is_found_out(model: str) -> None:
 def test_an_order_that_is_none_is_found_out(order: tuple[int, ...]) -> None:
     history = parse(wrote(1, 0, 10) + wrote(2, 20, 30) + read(2, 100, 110))
     Orders(((None, np.array([0, 2, 4])),)).recheck(history)
-    with pytest.raises(Faulty):
+    with pytest.raises(InvalidStalenessWitness):
         Orders(((None, np.array(order)),)).recheck(history)
 
 

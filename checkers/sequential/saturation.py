@@ -26,13 +26,13 @@ from typing import NamedTuple
 import numpy as np
 
 from ... import native
+from ..causality.causal_order import CausalOrder
 from ..causality.order import contiguous
-from ..causality.past import CausalOrder
 from ..reads_from.traced import INITIAL, Numbers
 from .layout import Layout
 
 
-class ViewClash(NamedTuple):
+class ViewConflict(NamedTuple):
     """The reason why a view has no order: `before` precedes a read that returned `after`, but also follows `after`.
 
     `after` is INITIAL for a read of the initial value. `before` is the reader itself if it precedes the write that it
@@ -53,13 +53,13 @@ class SessionView:
         key: The index of the view's key, or None for all keys.
         pairs: The inferred constraints as rows (before, after, read), in order of discovery. Write `before` precedes
             write `after` because both precede the read, which returned `after`.
-        clash: The conflict, or None if the view has an order.
+        conflict: The conflict, or None if the view has an order.
     """
 
     reader: Numbers
     key: int | None
     pairs: Numbers
-    clash: ViewClash | None
+    conflict: ViewConflict | None
 
 
 def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[SessionView]:
@@ -73,16 +73,18 @@ def views(past: CausalOrder, *, is_causal: bool, by_key: bool) -> Iterator[Sessi
     layout = Layout(past, is_causal=is_causal)
     readers = list(layout.readers_by_key()) if by_key else [(None, reader) for reader in layout.readers()]
     if native.core is not None:
-        yield from _searched(native.core, layout, readers)
+        yield from _saturate_in_core(native.core, layout, readers)
         return
     for key, reader in readers:
         view = Saturation(layout, reader, key).run()
         yield view
-        if view.clash is not None:
+        if view.conflict is not None:
             return
 
 
-def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | None, Numbers]]) -> Iterator[SessionView]:
+def _saturate_in_core(
+    core: ModuleType, layout: Layout, readers: Sequence[tuple[int | None, Numbers]]
+) -> Iterator[SessionView]:
     """Yield the views computed by the Rust core, which equal those of `Saturation`."""
     past, traced = layout.past, layout.traced
     rows = len(traced)
@@ -102,10 +104,10 @@ def _searched(core: ModuleType, layout: Layout, readers: Sequence[tuple[int | No
             np.array([-1 if key is None else key for key, _ in readers], dtype=np.int64),
         ),
     )
-    for (key, reader), (pairs, clash) in zip(readers, found, strict=False):
+    for (key, reader), (pairs, conflict) in zip(readers, found, strict=False):
         shown = pairs.reshape(-1, 3)
         shown[:, 2] = by_reader[shown[:, 2]]
-        stopped = None if clash is None else ViewClash(clash[0], clash[1], int(by_reader[clash[2]]))
+        stopped = None if conflict is None else ViewConflict(conflict[0], conflict[1], int(by_reader[conflict[2]]))
         yield SessionView(reader, key, shown, stopped)
 
 
@@ -139,13 +141,13 @@ class Saturation:
 
     def run(self) -> SessionView:
         """Infer constraints until a fixed point or a conflict is reached."""
-        clash = next((found for found in self._clashes() if found is not None), None)
-        return SessionView(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), clash)
+        conflict = next((found for found in self._conflicts() if found is not None), None)
+        return SessionView(self.rows, self.key, np.array(self.pairs, dtype=np.int64).reshape(-1, 3), conflict)
 
-    def _clashes(self) -> Iterator[ViewClash | None]:
+    def _conflicts(self) -> Iterator[ViewConflict | None]:
         for at in range(len(self.reader)):
             yield self._advance(at)
-            self._soil(at)
+            self._mark_dirty(at)
             while self.dirty:
                 again = heappop(self.dirty)
                 self.is_dirty[again] = False
@@ -153,7 +155,7 @@ class Saturation:
 
     # --- clocks
 
-    def _given(self, row: int) -> Numbers:
+    def _base_clock(self, row: int) -> Numbers:
         """Return the base clock of a row: its causal past, or its session prefix."""
         layout = self.layout
         clock: Numbers = np.zeros(layout.chains, np.int64)
@@ -170,7 +172,7 @@ class Saturation:
         if at is not None and at < self.done:
             mine: Numbers = self.own[at]
             return mine
-        return self._joined(self._given(row))
+        return self._joined(self._base_clock(row))
 
     def _joined(self, clock: Numbers) -> Numbers:
         """Join a clock in place with the clocks of the heads in it."""
@@ -189,7 +191,7 @@ class Saturation:
     def _reads(self, row: int) -> Iterator[tuple[int, int, int]]:
         return (each for each in self.layout.reads.get(row, ()) if self.key is None or each[1] == self.key)
 
-    def _advance(self, at: int) -> ViewClash | None:
+    def _advance(self, at: int) -> ViewConflict | None:
         """Order the reader's next transaction after its previous one and after the writes that it read."""
         row, mine = self.reader[at], self.own[at]
         if at:
@@ -198,15 +200,15 @@ class Saturation:
             if source != INITIAL:
                 clock = self._clock(source)
                 if self._holds(clock, row):
-                    return ViewClash(row, source, read)
+                    return ViewConflict(row, source, read)
                 np.maximum(mine, clock, out=mine)
-        np.maximum(mine, self._joined(self._given(row)), out=mine)
+        np.maximum(mine, self._joined(self._base_clock(row)), out=mine)
         self.done = at + 1
         return None
 
     # --- reads
 
-    def _check(self, at: int) -> ViewClash | None:
+    def _check(self, at: int) -> ViewConflict | None:
         """Order each write that precedes a read before the write that the read returned."""
         row = self.reader[at]
         counts = self.own[at].tolist()
@@ -218,7 +220,7 @@ class Saturation:
                     continue
                 clock = self._clock(before)
                 if known is None or self._holds(clock, source):
-                    return ViewClash(before, source, read)
+                    return ViewConflict(before, source, read)
                 known = np.maximum(known, clock)
                 self.pairs.append((before, source, read))
                 self._add(source, known)
@@ -261,9 +263,9 @@ class Saturation:
             if not np.any(self.own[at] < clock):
                 break
             np.maximum(self.own[at], clock, out=self.own[at])
-            self._soil(at)
+            self._mark_dirty(at)
 
-    def _soil(self, at: int) -> None:
+    def _mark_dirty(self, at: int) -> None:
         if not self.is_dirty[at]:
             self.is_dirty[at] = True
             heappush(self.dirty, at)

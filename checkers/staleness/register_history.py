@@ -11,15 +11,15 @@ import numpy as np
 
 from ...histories.history import History
 from ...histories.values import identity
-from ..causality.oddities import odd
-from ..reads_from.reading import taken_for_granted, with_its_history
+from ..causality.read_anomalies import find_read_anomaly
+from ..reads_from.inference import reads_from
+from ..reads_from.reading import assumption_notes, attach_history
 from ..reads_from.traced import INITIAL, NotApplicable, Numbers, Outside, ReadsFrom
-from ..reads_from.tracing import reads_from
 from ..verdict import Anomaly
-from .measure import came, entries
-from .registers import START, Clusters, Spans, by_register, clusters, must_be_plain, places, times
-from .regular import NOBODY, Reads, judged_reads, overlaps_a_write
-from .tell import tell_future, tell_stale
+from .explain import explain_future_read, explain_stale_read
+from .measure import entries, external_value
+from .registers import START, Clusters, Spans, by_register, clusters, places, reject_read_modify_write, times
+from .regular import NO_WRITE, Reads, classify_reads, overlaps_a_write
 from .witness import ReadSources
 
 
@@ -45,7 +45,7 @@ class RegisterHistory:
     @cached_property
     def plain(self) -> ReadsFrom:
         """The reads-from relation, after checking that no operation both reads and writes."""
-        must_be_plain(self.traced)
+        reject_read_modify_write(self.traced)
         return self.traced
 
     @cached_property
@@ -71,7 +71,7 @@ class RegisterHistory:
     @cached_property
     def reads(self) -> Reads:
         """The future reads and stale reads."""
-        return judged_reads(self.traced, self.places)
+        return classify_reads(self.traced, self.places)
 
     @cached_property
     def assumed(self) -> frozenset[Any]:
@@ -79,37 +79,42 @@ class RegisterHistory:
         traced = self.traced
         outside = np.flatnonzero(traced.numbers < 0).tolist()
         key_of = dict(traced.writes.tolist())
-        pairs = [*traced.started_as, *((traced.keys[key_of[each]], came(traced, each)) for each in outside)]
+        pairs = [
+            *traced.initial_values,
+            *((traced.keys[key_of[each]], external_value(traced, each)) for each in outside),
+        ]
         return frozenset((identity(key), identity(value)) for key, value in pairs)
 
     @property
-    def common(self) -> dict[str, Any]:
+    def metadata(self) -> dict[str, Any]:
         """The keyword arguments common to all verdicts on the history."""
-        notes = (*self.history.remarks, *taken_for_granted(self.traced))
+        notes = (*self.history.remarks, *assumption_notes(self.traced))
         return {"checker": "staleness", "operations": len(self.history.pairing), "notes": notes}
 
     # --- anomalies of single reads
 
-    def odd(self) -> Anomaly | None:
-        return odd(self.traced)
+    def read_anomaly(self) -> Anomaly | None:
+        return find_read_anomaly(self.traced)
 
-    def future(self, rows: Numbers | None = None) -> Anomaly | None:
+    def future_read(self, rows: Numbers | None = None) -> Anomaly | None:
         """Return an anomaly for the first read (among `rows`) that completed before its write was invoked."""
         is_future = self.reads.is_future
         chosen = np.flatnonzero(is_future) if rows is None else rows[is_future[rows]]
         if not len(chosen):
             return None
         reader, _, source = self.traced.reads[self._first(chosen)].tolist()
-        return with_its_history(self.traced, tell_future(self.traced, reader, source))
+        return attach_history(self.traced, explain_future_read(self.traced, reader, source))
 
-    def stale(self, rows: Numbers) -> Anomaly | None:
+    def stale_read(self, rows: Numbers) -> Anomaly | None:
         """Return an anomaly for the first read among `rows` that returned an overwritten value."""
-        chosen = rows[self.reads.overwriter[rows] != NOBODY]
+        chosen = rows[self.reads.overwriter[rows] != NO_WRITE]
         if not len(chosen):
             return None
         first = self._first(chosen)
         reader, _, source = self.traced.reads[first].tolist()
-        return with_its_history(self.traced, tell_stale(self.traced, reader, source, int(self.reads.overwriter[first])))
+        return attach_history(
+            self.traced, explain_stale_read(self.traced, reader, source, int(self.reads.overwriter[first]))
+        )
 
     def _first(self, rows: Numbers) -> int:
         """Return the read among `rows` that was invoked first."""
@@ -117,7 +122,7 @@ class RegisterHistory:
 
     # --- safe registers
 
-    def owed(self) -> RegisterHistory:
+    def without_overlapping_reads(self) -> RegisterHistory:
         """Remove the reads that overlap a write, if they could affect the verdict on other reads.
 
         A safe register may return anything to such reads.
@@ -130,12 +135,12 @@ class RegisterHistory:
                 "an excerpt may lack a write that a read overlapped, and a safe register may then return anything"
             )
         traced = self.traced
-        if self.given is not None or not (traced.oddities or traced.started_as):
+        if self.given is not None or not (traced.read_anomalies or traced.initial_values):
             return self  # no assumption depends on a read, so removing one changes nothing
-        anomalous_readers = np.array([each.reader for each in traced.oddities], dtype=np.int64)
-        names = {identity(name): name for name in (*traced.keys, *(each.key for each in traced.oddities))}
+        anomalous_readers = np.array([each.reader for each in traced.read_anomalies], dtype=np.int64)
+        names = {identity(name): name for name in (*traced.keys, *(each.key for each in traced.read_anomalies))}
         numbers = {name: number for number, name in enumerate(names)}
-        anomalous_keys = [numbers[identity(each.key)] for each in traced.oddities]
+        anomalous_keys = [numbers[identity(each.key)] for each in traced.read_anomalies]
         readers = np.concatenate((traced.reads[:, 0], anomalous_readers))
         keys = np.concatenate((traced.reads[:, 1], np.array(anomalous_keys, dtype=np.int64)))
         overlapping = overlaps_a_write(traced, self.places, list(names.values()), keys, readers)
@@ -154,7 +159,7 @@ class RegisterHistory:
             self.history.at_rows(np.setdiff1d(np.arange(len(self.history)), events).tolist()), self.outside
         )
 
-    def alone(self) -> Numbers:
+    def non_overlapping_reads(self) -> Numbers:
         """Return the indices of the reads that overlap no write."""
         reader, key, _ = self.traced.reads.T
         return np.flatnonzero(~overlaps_a_write(self.traced, self.places, self.traced.keys, key, reader))
@@ -165,4 +170,4 @@ class RegisterHistory:
         reads, _ = entries(self.traced, reader)
         sources = np.full(len(source), START)
         sources[source != INITIAL], outside = entries(self.traced, source[source != INITIAL])
-        return ReadSources(reads, sources, self.traced.started_as, outside)
+        return ReadSources(reads, sources, self.traced.initial_values, outside)

@@ -20,13 +20,13 @@ import numpy.typing as npt
 
 from ...histories.event import Kind, Operation
 from ...histories.values import identity
-from .collection import Readout, Record
+from .collection import CollectionHistory, Readout
 
 QUANTILES: Final = {"p50_ns": 0.5, "p90_ns": 0.9, "p99_ns": 0.99, "max_ns": 1.0}
 
 
 @dataclass(frozen=True)
-class Times:
+class Latencies:
     """The visibility latency of each update at each replica.
 
     Attributes:
@@ -35,36 +35,36 @@ class Times:
         inapplicable: The reason why there are no latencies, or "".
     """
 
-    came_ns: npt.NDArray[np.int64] = field(default_factory=lambda: np.zeros(0, np.int64))
+    visible_ns: npt.NDArray[np.int64] = field(default_factory=lambda: np.zeros(0, np.int64))
     censored_ns: npt.NDArray[np.int64] = field(default_factory=lambda: np.zeros(0, np.int64))
     inapplicable: str = ""
 
     def quantile_ns(self, share: float) -> int | None:
         """Return a quantile of the latencies, or None if it is censored or there are no latencies."""
-        place = max(0, ceil(share * (len(self.came_ns) + len(self.censored_ns))) - 1)
-        return int(self.came_ns[place]) if place < len(self.came_ns) else None
+        place = max(0, ceil(share * (len(self.visible_ns) + len(self.censored_ns))) - 1)
+        return int(self.visible_ns[place]) if place < len(self.visible_ns) else None
 
     def evidence(self) -> dict[str, int | None]:
         """Return the counts and quantiles for a verdict; empty if there are no latencies."""
         if self.inapplicable:
             return {}
         quantiles = {name: self.quantile_ns(share) for name, share in QUANTILES.items()}
-        return {"waits": len(self.came_ns) + len(self.censored_ns), "censored": len(self.censored_ns), **quantiles}
+        return {"waits": len(self.visible_ns) + len(self.censored_ns), "censored": len(self.censored_ns), **quantiles}
 
 
-def times_of(record: Record) -> Times:
+def visibility_latencies(record: CollectionHistory) -> Latencies:
     """Measure the latency of each update at each replica. O(updates times replicas + total size of the reads)."""
     updates: dict[Hashable, list[_Update]] = {}
-    for update in _told_apart(record):
+    for update in _unambiguous_updates(record):
         if update.operation.completed_ns is None:
-            return Times(inapplicable=f"{update.operation} has no timestamp")
+            return Latencies(inapplicable=f"{update.operation} has no timestamp")
         updates.setdefault(identity(update.operation.key), []).append(update)
     visible: list[int] = []
     censored: list[int] = []
-    for key, _, reads in record.by_place():
+    for key, _, reads in record.by_replica():
         timeless = next((read for read in reads if read.operation.invoked_ns is None), None)
         if timeless is not None:
-            return Times(inapplicable=f"{timeless.operation} has no timestamp")
+            return Latencies(inapplicable=f"{timeless.operation} has no timestamp")
         seen = _changes(reads)
         for update in updates.get(key, ()):
             waited = seen.wait_ns(update)
@@ -72,8 +72,8 @@ def times_of(record: Record) -> Times:
                 is_censored, took_ns = waited
                 (censored if is_censored else visible).append(took_ns)
     if not visible and not censored:
-        return Times(inapplicable="no read followed an acknowledged update")
-    return Times(np.sort(np.array(visible, np.int64)), np.sort(np.array(censored, np.int64)))
+        return Latencies(inapplicable="no read followed an acknowledged update")
+    return Latencies(np.sort(np.array(visible, np.int64)), np.sort(np.array(censored, np.int64)))
 
 
 class _Update(NamedTuple):
@@ -125,7 +125,7 @@ def _changes(reads: Sequence[Readout]) -> _Seen:
     return _Seen(began_ns, there, gone)
 
 
-def _told_apart(record: Record) -> Iterator[_Update]:
+def _unambiguous_updates(record: CollectionHistory) -> Iterator[_Update]:
     """Yield the acknowledged updates whose visibility a read determines unambiguously."""
     for at, (operation, *others) in record.attempts.items():
         if not others and operation.outcome is Kind.OK and at not in record.removals:

@@ -15,21 +15,21 @@ if TYPE_CHECKING:
     import networkx as nx
 
 
-def name(message: Value) -> str:
+def format_message(message: Value) -> str:
     return message if isinstance(message, str) else to_json(message)
 
 
-def at(note: Note) -> str:
+def format_time(note: Note) -> str:
     """Return the time of a note as a phrase such as "at 12.5 ms"."""
     return f"at {milliseconds(note.time)}"
 
 
-def tell(note: Note) -> str:
+def format_note(note: Note) -> str:
     """Return a note as a clause, without its time."""
     match note.kind:
         case "posted":
             reply_to = note.fact("reply_to")
-            reply = "" if reply_to is None else f", in reply to {name(reply_to)}"
+            reply = "" if reply_to is None else f", in reply to {format_message(reply_to)}"
             return f"{note.node} posts {_message(note)} ({to_json(note.fact('text'))}){reply}"
         case "delivered":
             return f"{note.node} delivers {_message(note)}"
@@ -43,13 +43,16 @@ def tell(note: Note) -> str:
 
 
 def _message(note: Note) -> str:
-    return name(note.fact("message"))
+    return format_message(note.fact("message"))
 
 
-def tell_path(path: Sequence[Note]) -> list[str]:
+def explain_path(path: Sequence[Note]) -> list[str]:
     """Return one sentence for each step of a happens-before path, followed by the conclusion."""
-    lines = [f"{tell(note)} {at(note)}" for note in path]
-    return [*lines, f"So {name(path[0].fact('message'))} happened before {name(path[-1].fact('message'))}"]
+    lines = [f"{format_note(note)} {format_time(note)}" for note in path]
+    return [
+        *lines,
+        f"So {format_message(path[0].fact('message'))} happened before {format_message(path[-1].fact('message'))}",
+    ]
 
 
 def graph_of(path: Sequence[Note], *others: tuple[Note, Note, str]) -> nx.MultiDiGraph[Any]:
@@ -58,4 +61,6 @@ def graph_of(path: Sequence[Note], *others: tuple[Note, Note, str]) -> nx.MultiD
         (before, after, f"earlier at {after.node}" if before.node == after.node else "its message")
         for before, after in pairwise(path)
     ]
-    return anomaly_graph(Edge(tell(before), tell(after), "", reason) for before, after, reason in (*along, *others))
+    return anomaly_graph(
+        Edge(format_note(before), format_note(after), "", reason) for before, after, reason in (*along, *others)
+    )

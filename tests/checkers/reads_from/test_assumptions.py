@@ -22,7 +22,9 @@ def test_a_value_that_is_written_later_may_have_been_there_before() -> None:
     assert isinstance(verdict(READ_BEFORE_IT_WAS_WRITTEN, "nothing"), Refuted)
     found = verdict(READ_BEFORE_IT_WAS_WRITTEN, "start")
     assert isinstance(found, Undecided)
-    assert found.reason.startswith("unless the object began with a value that was also written later")
+    assert found.reason.startswith(
+        "no order explains these operations unless the initial value of the object was also written later"
+    )
 
 
 @pytest.mark.parametrize(("read", "expected"), [(1, Refuted), (2, Upheld), (7, Refuted)])
@@ -38,7 +40,7 @@ def test_a_cas_that_may_never_have_happened_tells_no_start() -> None:
 def test_in_an_excerpt_somebody_else_may_have_written_it_again() -> None:
     found = verdict(LOST_UPDATE.format(1), "anything")
     assert isinstance(found, Undecided)
-    assert found.reason.startswith("unless somebody outside of this history wrote 1 again")
+    assert found.reason.startswith("no order explains these operations unless an external client wrote 1 again")
 
 
 def test_what_was_read_first_may_have_been_there_for_a_while_later() -> None:

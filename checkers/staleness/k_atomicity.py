@@ -28,17 +28,17 @@ import numpy as np
 
 from ..reads_from.traced import Numbers
 
-Owed: TypeAlias = tuple[tuple[int, int, int], ...]
+Obligations: TypeAlias = tuple[tuple[int, int, int], ...]
 """Triples (time, slots, count): `count` unplaced clusters end before `time` and must fill the next `slots` positions."""
 
-NOTHING_OWED: Final[Owed] = ()
+NO_OBLIGATIONS: Final[Obligations] = ()
 
 
-class StepsRanOut(Exception):
+class StepLimitReached(Exception):
     """The search reached its step limit."""
 
 
-class Unplaced(NamedTuple):
+class NoOrder(NamedTuple):
     """A set of clusters that has no k-atomic order."""
 
     clusters: Sequence[int]
@@ -77,10 +77,10 @@ class Search:
     def __init__(self, began: Numbers, end: Numbers, read: Numbers, k: int, *, steps_max: int) -> None:
         self.began, self.end, self.read, self.k = began.tolist(), end.tolist(), read.tolist(), k
         self.steps, self.steps_max = 0, steps_max
-        self.by_end = _List(np.argsort(end, kind="stable").tolist())
-        self.by_began = _List(np.argsort(began, kind="stable").tolist())
+        self.by_end = _LinkedList(np.argsort(end, kind="stable").tolist())
+        self.by_began = _LinkedList(np.argsort(began, kind="stable").tolist())
 
-    def order(self) -> list[int] | Unplaced:
+    def order(self) -> list[int] | NoOrder:
         """Return a k-atomic order, or clusters that have none.
 
         Raises:
@@ -88,17 +88,17 @@ class Search:
         """
         order: list[int] = []
         while len(order) < len(self.end):
-            part = self._part()
+            part = self._next_segment()
             if part is None:
-                return Unplaced(list(self.by_end))
+                return NoOrder(list(self.by_end))
             order += part
         return order
 
-    def _part(self) -> list[int] | None:
+    def _next_segment(self) -> list[int] | None:
         """Return the next segment of the order, which leaves no open obligations, or None if there is none."""
         part: list[int] = []
-        failed: set[tuple[frozenset[int], Owed]] = set()
-        frames = [(iter(self._candidates(NOTHING_OWED)), NOTHING_OWED)]
+        failed: set[tuple[frozenset[int], Obligations]] = set()
+        frames = [(iter(self._candidates(NO_OBLIGATIONS)), NO_OBLIGATIONS)]
         while frames:
             candidates, obligations = frames[-1]
             candidate = next(candidates, None)
@@ -110,7 +110,7 @@ class Search:
                     self._put_back(part.pop())
                 continue
             self._place(candidate)
-            updated = self._owed(obligations, candidate)
+            updated = self._update_obligations(obligations, candidate)
             if updated is None or (self.k > 2 and (frozenset((*part, candidate)), updated) in failed):
                 self._put_back(candidate)
                 continue
@@ -120,7 +120,7 @@ class Search:
             frames.append((iter(self._candidates(updated)), updated))
         return None
 
-    def _candidates(self, obligations: Owed) -> list[int]:
+    def _candidates(self, obligations: Obligations) -> list[int]:
         """Return the clusters that may come next: those without unplaced predecessors that keep all obligations feasible."""
         first = self.by_end.first()
         tight = [before for before, places, count in obligations if count == places]
@@ -135,7 +135,7 @@ class Search:
         wanted = islice(self.by_end, self._count(limit, self.k))
         return [cluster for cluster in wanted if self.began[cluster] <= self.end[first]]
 
-    def _owed(self, obligations: Owed, placed: int) -> Owed | None:
+    def _update_obligations(self, obligations: Obligations, placed: int) -> Obligations | None:
         """Return the obligations after placing a cluster, or None if they cannot be met."""
         left = []
         self.steps += len(obligations)
@@ -165,7 +165,7 @@ class Search:
     def _place(self, cluster: int) -> None:
         self.steps += 1
         if self.steps > self.steps_max:
-            raise StepsRanOut
+            raise StepLimitReached
         self.by_end.remove(cluster)
         self.by_began.remove(cluster)
 
@@ -174,7 +174,7 @@ class Search:
         self.by_end.put_back(cluster)
 
 
-class _List:
+class _LinkedList:
     """A linked list with O(1) removal and last-out-first-in reinsertion (Knuth, "Dancing Links", 2000)."""
 
     def __init__(self, order: Sequence[int]) -> None:

@@ -4,29 +4,29 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..reads_from.reading import Naming, operations_of
+from ..reads_from.reading import Explainer, operations_of
 from ..reads_from.traced import ReadsFrom
 from ..verdict import Anomaly
 from .scheduling import Deadlock, Dependency
 
 
-def involved(deadlock: Deadlock) -> list[int]:
+def involved_rows(deadlock: Deadlock) -> list[int]:
     """Return the transactions that suffice to exhibit the deadlock, omitting the interior of session-order paths."""
     waits = [item for each in deadlock.proof() for item in each.waits.items() if item[1].why != "session"]
-    return sorted({row for waiting, wait in waits for row in (waiting, *wait.others, *wait.supposed)})
+    return sorted({row for waiting, wait in waits for row in (waiting, *wait.others, *wait.assumed)})
 
 
-def tell(traced: ReadsFrom, deadlock: Deadlock) -> Anomaly:
+def explain_deadlock(traced: ReadsFrom, deadlock: Deadlock) -> Anomaly:
     """Return the anomaly for a deadlock. Operations are named by the index of their invocation event."""
-    proof, explainer = deadlock.proof(), _Teller(traced)
+    proof, explainer = deadlock.proof(), _Explainer(traced)
     rows = sorted({row for each in proof for row in (*each.waits, *each.early)})
     opening = "No order of these operations respects session order and explains all reads."
-    lines = (opening, *explainer.introduction(rows), *(line for each in proof for line in explainer.circle(each)))
+    lines = (opening, *explainer.introduction(rows), *(line for each in proof for line in explainer.cycle(each)))
     return Anomaly("no-single-order", lines, operations_of(traced, rows))
 
 
-class _Teller(Naming):
-    def circle(self, deadlock: Deadlock) -> Iterator[str]:
+class _Explainer(Explainer):
+    def cycle(self, deadlock: Deadlock) -> Iterator[str]:
         if deadlock.early:
             early, late = self.names(deadlock.early, "and"), self.names(deadlock.late, "and")
             yield f"With {early} before {late}, none of these can come first:"
@@ -42,7 +42,7 @@ class _Teller(Naming):
             case "read":
                 return ", whose value it read"
             case "overwrite":
-                value = f"the value of {self.name(wait.supposed[0])}" if wait.supposed else "the initial value"
+                value = f"the value of {self.name(wait.assumed[0])}" if wait.assumed else "the initial value"
                 return f", which read {value} that {self.name(waiting)} overwrites"
         return ", as shown above"
 

@@ -8,12 +8,12 @@ from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
-from ..causality.past import CausalOrder
+from ..causality.causal_order import CausalOrder
 from ..causality.paths import Predecessors
-from ..reads_from.reading import Hop, Naming, rows_of
+from ..reads_from.reading import Explainer, Hop, rows_of
 from ..reads_from.traced import INITIAL, ReadsFrom
 from ..verdict import Anomaly
-from .search import SessionView
+from .saturation import SessionView
 
 
 class Proof(NamedTuple):
@@ -25,11 +25,11 @@ class Proof(NamedTuple):
 
 def prove(past: CausalOrder, view: SessionView, *, is_causal: bool) -> Proof:
     """Return the proof of a view's conflict. O(rows) for each inferred constraint that it uses."""
-    if view.clash is None:
+    if view.conflict is None:
         raise ValueError("the view has no conflict to prove")
-    paths = _Ways(past, view, is_causal=is_causal)
+    paths = _Paths(past, view, is_causal=is_causal)
     links: dict[Hop, None] = {}
-    row, source, read = view.clash
+    row, source, read = view.conflict
     reader = int(past.traced.reads[read, 0])
     seen = paths.path(row, reader)
     paths.support(seen, links)
@@ -46,15 +46,15 @@ def prove(past: CausalOrder, view: SessionView, *, is_causal: bool) -> Proof:
     return Proof(tuple(links), (*_links(back), last))
 
 
-_Way: TypeAlias = tuple[tuple[Hop, int], ...]
+_Path: TypeAlias = tuple[tuple[Hop, int], ...]
 """A path: each edge with its index among the inferred constraints, or -1 for an edge of the base order."""
 
 
-def _links(path: _Way) -> tuple[Hop, ...]:
+def _links(path: _Path) -> tuple[Hop, ...]:
     return tuple(link for link, _ in path)
 
 
-class _Ways:
+class _Paths:
     """Shortest paths in a view. Inferred constraints follow the base edges, in order of discovery."""
 
     def __init__(self, past: CausalOrder, view: SessionView, *, is_causal: bool) -> None:
@@ -75,25 +75,25 @@ class _Ways:
         ends = np.array([(link.before, link.after) for link in self.links], np.int64).reshape(-1, 2)
         self.graph = Predecessors(len(traced), *ends.T)
 
-    def path(self, begin: int, end: int, pairs: int | None = None) -> _Way:
+    def path(self, begin: int, end: int, pairs: int | None = None) -> _Path:
         """Return a shortest path that uses only the first `pairs` inferred constraints; empty if `begin == end`."""
         limit = len(self.links) if pairs is None else self.given + pairs
         found = [] if begin == end else self.graph.path(begin, end, below=limit)
         assert found is not None, "saturation found this path"
         return self._merged(found)
 
-    def _merged(self, edges: Sequence[int]) -> _Way:
+    def _merged(self, edges: Sequence[int]) -> _Path:
         """Merge consecutive session-order edges."""
         merged: list[tuple[Hop, int]] = []
         for edge in edges:
             link, pair = self.links[edge], edge - self.given
-            if merged and link.why == merged[-1][0].why == "so":
+            if merged and link.kind == merged[-1][0].kind == "so":
                 merged[-1] = Hop(merged[-1][0].before, link.after, "so"), -1
             else:
                 merged.append((link, max(pair, -1)))
         return tuple(merged)
 
-    def support(self, path: _Way, links: dict[Hop, None]) -> None:
+    def support(self, path: _Path, links: dict[Hop, None]) -> None:
         """Add the edges of a path to `links`, each inferred constraint after its premises."""
         todo: list[tuple[Hop, int, bool]] = [(link, pair, False) for link, pair in reversed(path)]
         while todo:
@@ -109,31 +109,31 @@ class _Ways:
             todo += [(each, number, False) for each, number in reversed(self.path(before, reader, pair))]
 
 
-def involved(traced: ReadsFrom, proof: Proof) -> list[int]:
+def involved_rows(traced: ReadsFrom, proof: Proof) -> list[int]:
     """Return the transactions that suffice to exhibit the conflict."""
     return rows_of(traced, (*proof.links, *proof.closing))
 
 
-def tell(traced: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
+def explain_view(traced: ReadsFrom, view: SessionView, proof: Proof) -> Anomaly:
     """Return the anomaly for a view. Operations are named by the index of their invocation event."""
-    explainer = _Teller(traced, view)
+    explainer = _Explainer(traced, view)
     lines = [explainer.link(link) for link in proof.links]
     last = proof.closing[-1]
-    is_initial = last.why == "rw"
-    end = f"But {explainer.link(last)}" if is_initial else explainer.circle(proof.closing)
+    is_initial = last.kind == "rw"
+    end = f"But {explainer.link(last)}" if is_initial else explainer.cycle(proof.closing)
     hops = [(link, explainer.link(link)) for link in dict.fromkeys((*proof.links, *proof.closing))]
     kind = "view-initial-read" if is_initial else "cyclic-view"
-    return explainer.anomaly(kind, involved(traced, proof), (*lines, end), hops)
+    return explainer.anomaly(kind, involved_rows(traced, proof), (*lines, end), hops)
 
 
-class _Teller(Naming):
+class _Explainer(Explainer):
     def __init__(self, traced: ReadsFrom, view: SessionView) -> None:
         super().__init__(traced)
         self.reader = self.session(int(view.reader[0]))
 
     def link(self, link: Hop) -> str:
         before, after = self.name(link.before), self.name(link.after)
-        match link.why:
+        match link.kind:
             case "so":
                 return self.follows(link.before, link.after)
             case "wr":
@@ -146,7 +146,7 @@ class _Teller(Naming):
             f"the value{self.key(link.read)} that {after} wrote, and {before} comes before {reader}"
         )
 
-    def circle(self, closing: Sequence[Hop]) -> str:
+    def cycle(self, closing: Sequence[Hop]) -> str:
         rows = [closing[0].before, *(link.after for link in closing)]
         if any(before.after != after.before for before, after in pairwise(closing)):
             raise ValueError("the edges of the cycle are not consecutive")

@@ -18,56 +18,58 @@ import numpy.typing as npt
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
-from .traced import INITIAL, OddKind, Outside, ReadsFrom, part_of
+from .traced import INITIAL, Outside, ReadAnomalyKind, ReadsFrom, restrict
 
-STARTS_MAX: Final = 2_000
+INITIAL_STATES_MAX: Final = 2_000
 """Maximum number of alternative initial states to try."""
 
 
-def excuse(
+def explaining_assumption(
     traced: ReadsFrom,
-    shown: History | None,
+    counterexample: History | None,
     outside: Outside,
     holds: Callable[[ReadsFrom], bool],
     *,
-    but: Collection[OddKind] = (),
+    ignore: Collection[ReadAnomalyKind] = (),
 ) -> str | None:
     """Return the assumption that would explain a counterexample, or None if it refutes in any case.
 
     Args:
         traced: The reads-from relation of the whole history.
-        shown: The counterexample, including every write that it reads from.
+        counterexample: The counterexample, including every write that it reads from.
         outside: The possible sources of values other than the history's writes.
         holds: Returns whether the model allows a subhistory with a given reads-from relation.
-        but: The kinds of read anomaly that the model ignores.
+        ignore: The kinds of read anomaly that the model ignores.
     """
-    if outside == "nothing" or shown is None:
+    if outside == "nothing" or counterexample is None:
         return None
-    part = _closed(traced, np.isin(traced.invocations, shown.columns.index) & (traced.numbers >= 0))
-    if "internal" not in but and any(read.kind == "internal" for read in part.oddities):
+    part = _closure(traced, np.isin(traced.invocations, counterexample.columns.index) & (traced.numbers >= 0))
+    if "internal" not in ignore and any(read.kind == "internal" for read in part.read_anomalies):
         return None
     if outside == "anything":
-        return f"no order explains these operations unless an external client wrote {_again(part)} again"
-    if "intermediate" in but and len((apart := _without_passing(part)).reads) < len(part.reads):
+        return f"no order explains these operations unless an external client wrote {_format_values_read(part)} again"
+    if "intermediate" in ignore and len((apart := _without_intermediate_reads(part)).reads) < len(part.reads):
         if holds(apart):
             return "no order explains these operations unless a read returned an intermediate write of a transaction"
         part = apart
-    for tried, (key, other) in enumerate(_starts(part, reads_passing="intermediate" in but)):
-        if tried == STARTS_MAX or holds(other):
+    for tried, (key, other) in enumerate(
+        _alternative_initial_states(part, allow_intermediate="intermediate" in ignore)
+    ):
+        if tried == INITIAL_STATES_MAX or holds(other):
             name = "the object" if key is None else f"key {to_json(key)}"
             return f"no order explains these operations unless the initial value of {name} was also written later"
     return None
 
 
-def _closed(traced: ReadsFrom, chosen: npt.NDArray[np.bool_]) -> ReadsFrom:
+def _closure(traced: ReadsFrom, chosen: npt.NDArray[np.bool_]) -> ReadsFrom:
     """Return the subhistory of the chosen transactions, closed under reads-from."""
-    while (part := part_of(traced, np.flatnonzero(chosen))) is None:
+    while (part := restrict(traced, np.flatnonzero(chosen))) is None:
         sources = traced.reads[chosen[traced.reads[:, 0]], 2]
         chosen[sources[sources >= 0]] = True
     return part
 
 
-def _again(part: ReadsFrom) -> str:
+def _format_values_read(part: ReadsFrom) -> str:
     """Format up to three of the values read, which an external client would have to write again."""
     read = part.reads[part.reads[:, 2] >= 0]
     values = dict.fromkeys(
@@ -87,7 +89,7 @@ def _written(part: ReadsFrom, source: int, key: int) -> Value:
     return argument
 
 
-def _without_passing(part: ReadsFrom) -> ReadsFrom:
+def _without_intermediate_reads(part: ReadsFrom) -> ReadsFrom:
     """Drop reads that may have seen another transaction's intermediate write, because they imply no order."""
     writers = dict[tuple[Hashable, Hashable], set[int]]()
     for number, operation in enumerate(part.history.operations):
@@ -119,11 +121,11 @@ def _writes(transaction: Operation) -> Sequence[tuple[Value, Value]]:
     return [(key, value) for kind, key, value in steps if kind in {"w", ":w"}]
 
 
-def _starts(part: ReadsFrom, *, reads_passing: bool) -> Iterator[tuple[Value, ReadsFrom]]:
+def _alternative_initial_states(part: ReadsFrom, *, allow_intermediate: bool) -> Iterator[tuple[Value, ReadsFrom]]:
     """Yield the subhistory under alternative initial states, each with one key whose initial value changed.
 
     An alternative picks one written value per key as its initial value, and a subset of that value's readers as readers
-    of the initial value. It conflicts with reads of the previously assumed initial value, unless `reads_passing` allows
+    of the initial value. It conflicts with reads of the previously assumed initial value, unless `allow_intermediate` allows
     those to have seen intermediate writes.
     """
     by_source: dict[int, dict[int, list[int]]] = {}
@@ -131,7 +133,7 @@ def _starts(part: ReadsFrom, *, reads_passing: bool) -> Iterator[tuple[Value, Re
         if source != INITIAL and key not in part.fixed:
             by_source.setdefault(key, {}).setdefault(source, []).append(row)
     choices = [
-        [(key, ()), *((key, rows) for each in sources.values() for rows in _some(each))]
+        [(key, ()), *((key, rows) for each in sources.values() for rows in _nonempty_subsets(each))]
         for key, sources in by_source.items()
     ]
     everything = np.arange(len(part))
@@ -141,23 +143,23 @@ def _starts(part: ReadsFrom, *, reads_passing: bool) -> Iterator[tuple[Value, Re
             continue
         reads = part.reads.copy()
         reads[rows, 2] = INITIAL
-        other = part_of(replace(part, reads=reads), everything)
+        other = restrict(replace(part, reads=reads), everything)
         if other is None:
             continue
         changed = {key: int(part.reads[of_key[0], 2]) for key, of_key in chosen if of_key}
-        others = [key for key, source in changed.items() if not _is_start(part, source, key)]
+        others = [key for key, source in changed.items() if not _wrote_initial(part, source, key)]
         before = part.reads[np.isin(part.reads[:, 1], others) & (part.reads[:, 2] == INITIAL), 0]
         began_twice = np.any(np.isin(part.numbers[before], other.numbers))
-        if reads_passing or not began_twice:
+        if allow_intermediate or not began_twice:
             yield part.keys[next(iter(changed))], other
 
 
-def _is_start(part: ReadsFrom, source: int, key: int) -> bool:
+def _wrote_initial(part: ReadsFrom, source: int, key: int) -> bool:
     """Return whether `source` wrote the assumed initial value of the key."""
     value = _written(part, source, key)
-    return any(same(started, part.keys[key]) and same(held, value) for started, held in part.started_as)
+    return any(same(started, part.keys[key]) and same(held, value) for started, held in part.initial_values)
 
 
-def _some(rows: Sequence[int]) -> Iterator[tuple[int, ...]]:
+def _nonempty_subsets(rows: Sequence[int]) -> Iterator[tuple[int, ...]]:
     """Return all nonempty subsets, largest first."""
     return chain.from_iterable(combinations(rows, size) for size in range(len(rows), 0, -1))

@@ -9,13 +9,13 @@ import numpy as np
 
 from ...histories.event import Operation
 from ...histories.values import identity, to_json
-from ..reads_from.reading import with_its_history
-from ..reads_from.traced import INITIAL, Oddity, OddKind, ReadsFrom
+from ..reads_from.reading import attach_history
+from ..reads_from.traced import INITIAL, ReadAnomaly, ReadAnomalyKind, ReadsFrom
 from ..verdict import Anomaly
 
-_Told: TypeAlias = tuple[tuple[Operation, ...], tuple[str, ...]]
+_Explanation: TypeAlias = tuple[tuple[Operation, ...], tuple[str, ...]]
 
-KINDS: Final[Mapping[OddKind, str]] = {
+KINDS: Final[Mapping[ReadAnomalyKind, str]] = {
     "thin-air": "thin-air-read",
     "aborted": "G1a",
     "intermediate": "G1b",
@@ -25,24 +25,24 @@ KINDS: Final[Mapping[OddKind, str]] = {
 """The reported anomaly kind for each kind of read anomaly."""
 
 
-def odd(traced: ReadsFrom, *, but: Collection[OddKind] = ()) -> Anomaly | None:
-    """Return the first read anomaly whose kind is not in `but`, or None.
+def find_read_anomaly(traced: ReadsFrom, *, ignore: Collection[ReadAnomalyKind] = ()) -> Anomaly | None:
+    """Return the first read anomaly whose kind is not in `ignore`, or None.
 
     A read anomaly refutes every model that constrains what reads return. It involves no cycle and so has no graph. Its
     history contains the operations of the explanation and the writes that they read from.
     """
-    candidates = [read for read in traced.oddities if read.kind not in but]
+    candidates = [read for read in traced.read_anomalies if read.kind not in ignore]
     if not candidates:
         return None
     read = min(candidates, key=lambda each: (int(traced.numbers[each.reader]), tuple(KINDS).index(each.kind)))
-    operations, lines = _told(traced, read)
-    return with_its_history(traced, Anomaly(KINDS[read.kind], lines, operations))
+    operations, lines = _explain(traced, read)
+    return attach_history(traced, Anomaly(KINDS[read.kind], lines, operations))
 
 
-def _told(traced: ReadsFrom, read: Oddity) -> _Told:
-    reader, writer, what = traced.operation(read.reader), read.writer, _what(read)
+def _explain(traced: ReadsFrom, read: ReadAnomaly) -> _Explanation:
+    reader, writer, what = traced.operation(read.reader), read.writer, _format_value(read)
     if read.kind == "thin-air":
-        return _thin_air(traced, read)
+        return _explain_thin_air(traced, read)
     assert writer is not None, f"a read anomaly of kind {read.kind} has a writer"
     match read.kind:
         case "aborted":
@@ -60,28 +60,28 @@ def _told(traced: ReadsFrom, read: Oddity) -> _Told:
     return (reader,), (f"{reader} read {what}", why)
 
 
-def _thin_air(traced: ReadsFrom, read: Oddity) -> _Told:
+def _explain_thin_air(traced: ReadsFrom, read: ReadAnomaly) -> _Explanation:
     reader = traced.operation(read.reader)
-    began = [value for key, value in traced.started_as if identity(key) == identity(read.key)]
-    lines = (f"{reader} read {_what(read)}", "No operation in this history wrote that value")
+    began = [value for key, value in traced.initial_values if identity(key) == identity(read.key)]
+    lines = (f"{reader} read {_format_value(read)}", "No operation in this history wrote that value")
     if not began:
         initial = () if read.key is None else (" of that key",)
         return (reader,), (*lines, "".join(("It is not the initial value", *initial)))
-    first = traced.operation(_first_of_initial(traced, read))
+    first = traced.operation(_first_initial_reader(traced, read))
     return (first, reader), (
         *lines,
         f"The initial value must be {to_json(began[0])}, because {first} read it and no operation wrote it",
     )
 
 
-def _first_of_initial(traced: ReadsFrom, read: Oddity) -> int:
+def _first_initial_reader(traced: ReadsFrom, read: ReadAnomaly) -> int:
     """Return the first transaction that read the assumed initial value of the key."""
     keys = [number for number, key in enumerate(traced.keys) if identity(key) == identity(read.key)]
     is_such = (traced.reads[:, 2] == INITIAL) & np.isin(traced.reads[:, 1], keys)
     return int(traced.reads[is_such, 0].min())
 
 
-def _wrote_before(reader: Operation, read: Oddity) -> bool:
+def _wrote_before(reader: Operation, read: ReadAnomaly) -> bool:
     """Return whether the transaction had written a different value to the key before the anomalous read."""
     steps: Any = reader.result
     written = identity(read.value)
@@ -94,6 +94,6 @@ def _wrote_before(reader: Operation, read: Oddity) -> bool:
     return False
 
 
-def _what(read: Oddity) -> str:
+def _format_value(read: ReadAnomaly) -> str:
     value = to_json(read.value)
     return value if read.key is None else f"{value} of key {to_json(read.key)}"

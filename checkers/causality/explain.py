@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ..reads_from.reading import Hop, Naming, rows_of
+from ..reads_from.reading import Explainer, Hop, rows_of
 from ..reads_from.traced import INITIAL, ReadsFrom
 from ..verdict import Anomaly
-from .patterns import Pattern
+from .patterns import BadPattern
 
-_ENDS: Final = {
+_CONCLUSIONS: Final = {
     "cyclic-causality": "So the causal order has a cycle: a read returned a write that depends on that read",
     "cyclic-past": "So no order of its causal past explains all of its reads",
     "cyclic-arbitration": "So no single order of the writes explains all of these reads",
@@ -17,26 +17,26 @@ _ENDS: Final = {
 }
 
 
-def involved(traced: ReadsFrom, pattern: Pattern) -> list[int]:
+def involved_rows(traced: ReadsFrom, pattern: BadPattern) -> list[int]:
     """Return the transactions that suffice to exhibit the pattern."""
     return rows_of(traced, pattern.steps, pattern.read)
 
 
-def tell(traced: ReadsFrom, pattern: Pattern) -> Anomaly:
+def explain_pattern(traced: ReadsFrom, pattern: BadPattern) -> Anomaly:
     """Return the anomaly for a bad pattern. Operations are named by the index of their invocation event."""
-    explainer = _Teller(traced)
+    explainer = _Explainer(traced)
     hops = [(hop, explainer.step(hop)) for hop in dict.fromkeys(pattern.steps)]
-    end = _ENDS[pattern.kind] if pattern.read < 0 else explainer.overwritten(pattern)
+    end = _CONCLUSIONS[pattern.kind] if pattern.read < 0 else explainer.overwritten(pattern)
     lines = [*dict.fromkeys(reason for _, reason in hops), end]
     if pattern.read >= 0:
         hops.append((Hop(int(traced.reads[pattern.read, 0]), pattern.seen[0].before, "rw"), end.removeprefix("So ")))
-    return explainer.anomaly(pattern.kind, involved(traced, pattern), lines, hops)
+    return explainer.anomaly(pattern.kind, involved_rows(traced, pattern), lines, hops)
 
 
-class _Teller(Naming):
+class _Explainer(Explainer):
     def step(self, step: Hop) -> str:
         before, after = self.name(step.before), self.name(step.after)
-        match step.why:
+        match step.kind:
             case "so":
                 return self.follows(step.before, step.after)
             case "wr":
@@ -50,7 +50,7 @@ class _Teller(Naming):
                     f"causal past: so {after} is ordered after {before}"
                 )
 
-    def overwritten(self, pattern: Pattern) -> str:
+    def overwritten(self, pattern: BadPattern) -> str:
         reader, _, source = self.traced.reads[pattern.read].tolist()
         over = self.name(pattern.seen[0].before)
         key = self.key(pattern.read)

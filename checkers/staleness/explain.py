@@ -15,21 +15,21 @@ from ..graphs import Edge
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from ..runs.notes import milliseconds
 from ..verdict import Anomaly
-from .measure import Tight, came
+from .measure import LowerBoundProof, external_value
 from .registers import Clusters, Spans
-from .witness import tell
+from .witness import access_of
 
-Bounded: TypeAlias = Literal["k", "delta", "t"]
+BoundKind: TypeAlias = Literal["k", "delta", "t"]
 
-WRITES_MAX: Final = 5
+EXPLAIN_WRITES_MAX: Final = 5
 """Maximum number of writes for which an explanation lists every order."""
 
 
 @dataclass
-class Telling:
+class ExplanationBuilder:
     """Collects the lines, edges and operations of an explanation."""
 
-    story: list[str] = field(default_factory=list)
+    lines: list[str] = field(default_factory=list)
     edges: list[Edge] = field(default_factory=list)
     operations: dict[int, Operation] = field(default_factory=dict)
 
@@ -40,10 +40,10 @@ class Telling:
 
     def anomaly(self, kind: str) -> Anomaly:
         involved = tuple(self.operations[index] for index in sorted(self.operations))
-        return Anomaly(kind=kind, story=tuple(self.story), operations=involved, edges=tuple(self.edges))
+        return Anomaly(kind=kind, story=tuple(self.lines), operations=involved, edges=tuple(self.edges))
 
 
-def _took_effect(builder: Telling, traced: ReadsFrom, transaction: int) -> None:
+def _took_effect(builder: ExplanationBuilder, traced: ReadsFrom, transaction: int) -> None:
     """Explain why an indeterminate transaction took effect: a completed one read from it, directly or transitively."""
     came_by: dict[int, int] = {transaction: transaction}
     reached = [transaction]
@@ -51,7 +51,7 @@ def _took_effect(builder: Telling, traced: ReadsFrom, transaction: int) -> None:
         if traced.is_definite[each]:
             while each != transaction:
                 read, source = traced.operation(each), traced.operation(came_by[each])
-                builder.story.append(f"{builder.name(source)} took effect, because {builder.name(read)} read its value")
+                builder.lines.append(f"{builder.name(source)} took effect, because {builder.name(read)} read its value")
                 each = came_by[each]  # noqa: PLW2901  # walk the path backward
             return
         for reader in traced.reads[traced.reads[:, 2] == each, 0].tolist():
@@ -60,10 +60,10 @@ def _took_effect(builder: Telling, traced: ReadsFrom, transaction: int) -> None:
                 reached.append(reader)
 
 
-def tell_future(traced: ReadsFrom, reader: int, writer: int) -> Anomaly:
+def explain_future_read(traced: ReadsFrom, reader: int, writer: int) -> Anomaly:
     """Explain a read that completed before its write was invoked."""
-    builder, read, write = Telling(), traced.operation(reader), traced.operation(writer)
-    builder.story += [
+    builder, read, write = ExplanationBuilder(), traced.operation(reader), traced.operation(writer)
+    builder.lines += [
         f"{builder.name(read)} returned the value that {builder.name(write)} wrote",
         f"The read completed at event {read.completion}, before the write was invoked at event {write.invocation}",
         "So it returned a value from the future",
@@ -76,21 +76,21 @@ def tell_future(traced: ReadsFrom, reader: int, writer: int) -> Anomaly:
     return builder.anomaly("future-read")
 
 
-def tell_stale(traced: ReadsFrom, reader: int, source: int, overwriter: int) -> Anomaly:
+def explain_stale_read(traced: ReadsFrom, reader: int, source: int, overwriter: int) -> Anomaly:
     """Explain a read of a value that was overwritten before the read was invoked."""
-    builder, read, later = Telling(), traced.operation(reader), traced.operation(overwriter)
+    builder, read, later = ExplanationBuilder(), traced.operation(reader), traced.operation(overwriter)
     if source == INITIAL:
-        builder.story.append(f"{builder.name(read)} returned the initial value")
+        builder.lines.append(f"{builder.name(read)} returned the initial value")
         first = INITIAL
     else:
         write = traced.operation(source)
-        builder.story += [
+        builder.lines += [
             f"{builder.name(read)} returned the value that {builder.name(write)} wrote",
             f"That write completed at event {write.completion}, before {builder.name(later)} was invoked",
         ]
         first = write.invocation
         builder.edges.append(Edge(first, later.invocation, "rb", "completed before the other was invoked"))
-    builder.story += [
+    builder.lines += [
         f"{builder.name(later)} completed at event {later.completion}, before the read was invoked",
         "So the read returned an overwritten value",
     ]
@@ -104,41 +104,41 @@ def tell_stale(traced: ReadsFrom, reader: int, source: int, overwriter: int) -> 
 
 
 @dataclass(frozen=True, eq=False)
-class Pair:
+class ZoneOverlap:
     """Explains two clusters that must each precede the other, despite the bound.
 
     Attributes:
         traced: The history.
         spans: The transactions' intervals.
-        tight: The two clusters.
+        proof: The two clusters.
         measure: The kind of bound.
         bound: How much earlier reads may start, in nanoseconds; 0 for k.
     """
 
     traced: ReadsFrom
     spans: Spans
-    tight: Tight
-    measure: Bounded
+    proof: LowerBoundProof
+    measure: BoundKind
     bound: int
 
     def anomaly(self) -> Anomaly:
         """Return the anomaly, which explains both constraints and their contradiction."""
-        one, other = self.tight.clusters
-        builder = Telling()
+        one, other = self.proof.clusters
+        builder = ExplanationBuilder()
         kinds = {self._before(builder, one, other), self._before(builder, other, one)}
-        builder.story.append("These two orders contradict each other")
+        builder.lines.append("These two orders contradict each other")
         if self.measure != "t":
             return builder.anomaly("zone-overlap")
         order = ("overwritten-initial-read", "overwritten-read", "cyclic-arbitration")
         return builder.anomaly(next(kind for kind in order if kind in kinds))
 
-    def _before(self, builder: Telling, one: int, other: int) -> str:
+    def _before(self, builder: ExplanationBuilder, one: int, other: int) -> str:
         """Explain why cluster `one` precedes `other`, and return the anomaly kind for t-visibility."""
-        register = self.tight.register
+        register = self.proof.register
         first, second = int(register.write[one]), int(register.write[other])
         so = f"{self._value(builder, first)} comes before {self._value(builder, second)}"
         if first == INITIAL:
-            builder.story.append(so)
+            builder.lines.append(so)
             builder.edges.append(Edge(INITIAL, self._node(second), "conflict", "is the initial value"))
             return "overwritten-initial-read"
         end = int((register.ended if self.measure == "t" else register.first_end)[one])
@@ -149,7 +149,7 @@ class Pair:
         if self.measure != "k" and not is_write:
             how = f"completed {milliseconds(int(self.spans.began[later]) - end)} (more than {milliseconds(self.bound)}) before"
         before, after = self.traced.operation(earlier), self.traced.operation(later)
-        builder.story += [f"{builder.name(before)} {how} {builder.name(after)} was invoked", f"So {so}"]
+        builder.lines += [f"{builder.name(before)} {how} {builder.name(after)} was invoked", f"So {so}"]
         builder.edges.append(Edge(before.invocation, after.invocation, "rb", f"{how} the other was invoked"))
         if earlier != first:
             builder.edges.append(Edge(self._node(first), before.invocation, "wr", "was read"))
@@ -159,7 +159,7 @@ class Pair:
 
     def _read(self, cluster: int, moments: Numbers, moment: int) -> int:
         """Return the read in a cluster whose entry in `moments` equals `moment`."""
-        register, (reader, key, source) = self.tight.register, self.traced.reads.T
+        register, (reader, key, source) = self.proof.register, self.traced.reads.T
         mine = (key == register.key[cluster]) & (source == register.write[cluster]) & (moments[reader] == moment)
         return int(reader[mine][0])
 
@@ -168,30 +168,30 @@ class Pair:
         is_inside = transaction != INITIAL and self.traced.numbers[transaction] >= 0
         return self.traced.operation(transaction).invocation if is_inside else min(INITIAL, -1 - transaction)
 
-    def _value(self, builder: Telling, transaction: int) -> str:
+    def _value(self, builder: ExplanationBuilder, transaction: int) -> str:
         if transaction == INITIAL:
             return "the initial value"
         if self.traced.numbers[transaction] < 0:
-            return to_json(came(self.traced, transaction))
+            return to_json(external_value(self.traced, transaction))
         return f"the value of {builder.name(self.traced.operation(transaction))}"
 
 
-def tell_crowd(traced: ReadsFrom, register: Clusters, k: int) -> Anomaly:
+def explain_no_order(traced: ReadsFrom, register: Clusters, k: int) -> Anomaly:
     """Explain a set of clusters that has no k-atomic order."""
-    builder = Telling()
+    builder = ExplanationBuilder()
     for number in range(len(traced)):
         if traced.numbers[number] >= 0:
             builder.name(traced.operation(number))
     names = [_name(traced, int(write)) for write in register.write]
-    orders = list(_orders(register)) if len(register) <= WRITES_MAX else []
+    orders = list(_orders(register)) if len(register) <= EXPLAIN_WRITES_MAX else []
     for order in orders:
         late, newer = _too_old(register, order, k)
         values = ", ".join(names[each] for each in order)
         newer_values = " and ".join(names[each] for each in newer)
-        builder.story.append(
+        builder.lines.append(
             f"In the order {values}: a read of {names[late]} was invoked after operations on the newer {newer_values} completed"
         )
-    builder.story.append(
+    builder.lines.append(
         f"So in every order of the values that real time allows, some read returns none of the last {k}"
         if orders
         else f"No order of these {len(names)} values lets every read return one of the last {k}"
@@ -215,8 +215,8 @@ def _name(traced: ReadsFrom, write: int) -> str:
     if write == INITIAL:
         return "the initial value"
     if traced.numbers[write] < 0:
-        return to_json(came(traced, write))
-    return to_json(tell(traced.operation(write)).left[0])
+        return to_json(external_value(traced, write))
+    return to_json(access_of(traced.operation(write)).written[0])
 
 
 def _orders(register: Clusters) -> Iterator[tuple[int, ...]]:

@@ -23,13 +23,13 @@ import numpy as np
 from ..reads_from.traced import INITIAL, Numbers, ReadsFrom
 from .guarantees import Guarantees
 
-Why: TypeAlias = Literal["wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict"]
+EdgeKind: TypeAlias = Literal["wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict"]
 """The kind of an edge: reads-from, one of the four guarantees, membership in a prefix, or a write conflict."""
 
-WHYS: Final[tuple[Why, ...]] = ("wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict")
+EDGE_KINDS: Final[tuple[EdgeKind, ...]] = ("wr", "ryw", "mw", "mr", "wfr", "prefix", "conflict")
 
 
-class StepEdges(NamedTuple):
+class GraphEdges(NamedTuple):
     """Edges between nodes. `why` indexes EDGE_KINDS; `read` is the index of the read that induces the edge, or -1."""
 
     before: Numbers
@@ -38,51 +38,51 @@ class StepEdges(NamedTuple):
     read: Numbers
 
 
-def edges(before: Numbers, after: Numbers, why: Why, read: Numbers | None = None) -> StepEdges:
+def edges(before: Numbers, after: Numbers, why: EdgeKind, read: Numbers | None = None) -> GraphEdges:
     """Return edges of one kind, omitting those with a negative source."""
     has = before >= 0
     cause = np.full(len(before), -1) if read is None else read
-    return StepEdges(before[has], after[has], np.full(int(has.sum()), WHYS.index(why)), cause[has])
+    return GraphEdges(before[has], after[has], np.full(int(has.sum()), EDGE_KINDS.index(why)), cause[has])
 
 
-def joined(*parts: StepEdges) -> StepEdges:
-    return StepEdges(*(np.concatenate(column) for column in zip(*parts, strict=True)))
+def concatenate_edges(*parts: GraphEdges) -> GraphEdges:
+    return GraphEdges(*(np.concatenate(column) for column in zip(*parts, strict=True)))
 
 
 @dataclass(frozen=True, eq=False)
-class RowsOfKind:
+class Nodes:
     """The nodes and prefix nodes of either the readers or the writers.
 
     Attributes:
         rows: The transactions of this kind, sorted by session.
         node: The node of each transaction, or -1 if it is not of this kind.
-        so_far: For each transaction, the prefix node of the earlier completed ones of this kind in its session, or -1.
-        with_it: Like `so_far`, but including the transaction itself if it is completed and of this kind.
-        sums: The prefix nodes.
-        sum_rows: The transaction that each prefix node adds.
+        prefix_before: For each transaction, the prefix node of the earlier completed ones of this kind in its session, or -1.
+        prefix_including: Like `prefix_before`, but including the transaction itself if it is completed and of this kind.
+        prefixes: The prefix nodes.
+        prefix_rows: The transaction that each prefix node adds.
     """
 
     rows: Numbers
     node: Numbers
-    so_far: Numbers
-    with_it: Numbers
-    sums: Numbers
-    sum_rows: Numbers
+    prefix_before: Numbers
+    prefix_including: Numbers
+    prefixes: Numbers
+    prefix_rows: Numbers
 
 
-class Steps:
+class SessionGraph:
     """The nodes of the session graph, and the edges of each guarantee. O(n)."""
 
     def __init__(self, traced: ReadsFrom) -> None:
         self.traced = traced
         self._by_session = traced.by_session
-        self.readers = self._kept(traced.reads[:, 0], 0)
-        first = len(self.readers.rows) + len(self.readers.sums)
-        self.writers = self._kept(traced.writes[:, 0], first)
-        self.size = first + len(self.writers.rows) + len(self.writers.sums)
+        self.readers = self._make_nodes(traced.reads[:, 0], 0)
+        first = len(self.readers.rows) + len(self.readers.prefixes)
+        self.writers = self._make_nodes(traced.writes[:, 0], first)
+        self.size = first + len(self.writers.rows) + len(self.writers.prefixes)
         self.row = self._rows()
 
-    def _kept(self, of_kind: Numbers, first: int) -> RowsOfKind:
+    def _make_nodes(self, of_kind: Numbers, first: int) -> Nodes:
         traced, by_session = self.traced, self._by_session
         is_member = np.zeros(len(traced), dtype=np.bool_)
         is_member[of_kind] = True
@@ -101,58 +101,61 @@ class Steps:
         sums = begin + np.arange(len(sum_rows))
         with_it = so_far.copy()
         with_it[sum_rows] = sums
-        return RowsOfKind(rows, node, so_far, with_it, sums, sum_rows)
+        return Nodes(rows, node, so_far, with_it, sums, sum_rows)
 
     def _rows(self) -> Numbers:
         row = np.full(self.size, -1)
         for nodes in (self.readers, self.writers):
             row[nodes.node[nodes.rows]] = nodes.rows
-            row[nodes.sums] = nodes.sum_rows
+            row[nodes.prefixes] = nodes.prefix_rows
         return row
 
     # --- edges
 
-    def visible(self, wanted: Guarantees) -> StepEdges:
+    def visible(self, wanted: Guarantees) -> GraphEdges:
         """Return the edges whose paths from writes to reads form the least visibility relation."""
         readers, writers = self.readers, self.writers
         reader, _, source = self.traced.reads.T
         read = np.flatnonzero(source != INITIAL)
         parts = [
             edges(writers.node[source[read]], readers.node[reader[read]], "wr", read),
-            *(self._gathered(nodes) for nodes in (readers, writers)),
+            *(self._prefix_edges(nodes) for nodes in (readers, writers)),
         ]
-        if wanted.own:
-            parts.append(edges(writers.so_far[readers.rows], readers.node[readers.rows], "ryw"))
-        if wanted.carry:
-            parts.append(edges(readers.so_far[readers.rows], readers.node[readers.rows], "mr"))
-        if wanted.together:
+        if wanted.read_your_writes:
+            parts.append(edges(writers.prefix_before[readers.rows], readers.node[readers.rows], "ryw"))
+        if wanted.monotonic_reads:
+            parts.append(edges(readers.prefix_before[readers.rows], readers.node[readers.rows], "mr"))
+        if wanted.strong_monotonic_writes:
             parts.append(self._ordered())
-        if wanted.joined:
+        if wanted.strong_writes_follow_reads:
             parts.append(self._following())
-        return joined(*parts)
+        return concatenate_edges(*parts)
 
-    def arbitrated(self, wanted: Guarantees) -> StepEdges:
+    def arbitrated(self, wanted: Guarantees) -> GraphEdges:
         """Return the additional edges of the weak guarantees, which constrain only arbitration."""
         nothing = np.zeros(0, dtype=np.int64)
         parts = [edges(nothing, nothing, "prefix")]
-        if wanted.ordered and not wanted.together:
+        if wanted.monotonic_writes and not wanted.strong_monotonic_writes:
             parts.append(self._ordered())
-        if wanted.following and not wanted.joined:
+        if wanted.writes_follow_reads and not wanted.strong_writes_follow_reads:
             parts.append(self._following())
-        return joined(*parts)
+        return concatenate_edges(*parts)
 
-    def _gathered(self, nodes: RowsOfKind) -> StepEdges:
+    def _prefix_edges(self, nodes: Nodes) -> GraphEdges:
         """Return the edges into each prefix node, from its transaction and from the previous prefix node."""
-        before = np.concatenate((nodes.node[nodes.sum_rows], nodes.so_far[nodes.sum_rows]))
-        return edges(before, np.concatenate((nodes.sums, nodes.sums)), "prefix")
+        before = np.concatenate((nodes.node[nodes.prefix_rows], nodes.prefix_before[nodes.prefix_rows]))
+        return edges(before, np.concatenate((nodes.prefixes, nodes.prefixes)), "prefix")
 
-    def _ordered(self) -> StepEdges:
-        return edges(self.writers.so_far[self.writers.rows], self.writers.node[self.writers.rows], "mw")
+    def _ordered(self) -> GraphEdges:
+        return edges(self.writers.prefix_before[self.writers.rows], self.writers.node[self.writers.rows], "mw")
 
-    def _following(self) -> StepEdges:
+    def _following(self) -> GraphEdges:
         readers, writers = self.readers, self.writers
-        before = readers.with_it[writers.rows], np.where(self.traced.is_definite, -1, readers.node)[writers.rows]
-        return joined(*(edges(each, writers.node[writers.rows], "wfr") for each in before))
+        before = (
+            readers.prefix_including[writers.rows],
+            np.where(self.traced.is_definite, -1, readers.node)[writers.rows],
+        )
+        return concatenate_edges(*(edges(each, writers.node[writers.rows], "wfr") for each in before))
 
 
 def lanes(traced: ReadsFrom) -> tuple[Numbers, Numbers, int]:

@@ -12,11 +12,11 @@ import numpy.typing as npt
 
 from ...histories.columns import sorted_by
 from ..reads_from.reading import Hop
-from ..reads_from.traced import INITIAL, Numbers, ReadsFrom, beginnings, positions
-from .order import Clocks, Conflicts, Precedence, conflicts, joined, precedes
+from ..reads_from.traced import INITIAL, Numbers, ReadsFrom, chain_offsets, positions
+from .order import Clocks, Conflicts, Precedence, concatenate_edges, conflicts, precedes
 from .paths import Predecessors
 
-Why: TypeAlias = Literal["so", "wr", "conflict", "rb"]
+EdgeKind: TypeAlias = Literal["so", "wr", "conflict", "rb"]
 """The kind of an edge: session order, reads-from, write conflict or real-time order (returns-before)."""
 
 
@@ -26,11 +26,11 @@ class Edges:
 
     before: Numbers
     after: Numbers
-    why: Why
+    why: EdgeKind
     cause: Numbers
 
 
-def _edges(before: Numbers, after: Numbers, why: Why) -> Edges:
+def _edges(before: Numbers, after: Numbers, why: EdgeKind) -> Edges:
     """Return edges that no read induces."""
     return Edges(before, after, why, np.broadcast_to(np.int64(-1), len(before)))
 
@@ -44,20 +44,20 @@ class Relation(Precedence):
 
     @cached_property
     def graph(self) -> Predecessors:
-        return Predecessors(self.rows, *joined(self.edges))
+        return Predecessors(self.rows, *concatenate_edges(self.edges))
 
     def cycle(self) -> tuple[Hop, ...]:
         """Return a short cycle, rotated to start where the kind of edge changes."""
         steps = [self._step(edge) for edge in self.graph.cycle(self.order)]
-        kinds = [step.why for step in steps]
+        kinds = [step.kind for step in steps]
         turn = next((at for at in range(len(steps)) if kinds[at] != kinds[at - 1]), 0)
-        return _merged([*steps[turn:], *steps[:turn]])
+        return _merge_runs([*steps[turn:], *steps[:turn]])
 
     def path(self, begin: int, end: int) -> tuple[Hop, ...]:
         """Return a short path between two rows, which is empty if they are equal."""
         if begin == end:
             return ()
-        return _merged([self._step(edge) for edge in self.graph.path(begin, end) or ()])
+        return _merge_runs([self._step(edge) for edge in self.graph.path(begin, end) or ()])
 
     def _step(self, edge: int) -> Hop:
         at = edge
@@ -68,12 +68,12 @@ class Relation(Precedence):
         raise IndexError(edge)
 
 
-def _merged(steps: list[Hop]) -> tuple[Hop, ...]:
+def _merge_runs(steps: list[Hop]) -> tuple[Hop, ...]:
     """Merge consecutive session-order or real-time edges, since both relations are transitive."""
     merged: list[Hop] = []
     for step in steps:
-        if merged and step.why in {"so", "rb"} and merged[-1].why == step.why:
-            merged[-1] = Hop(merged[-1].before, step.after, step.why)
+        if merged and step.kind in {"so", "rb"} and merged[-1].kind == step.kind:
+            merged[-1] = Hop(merged[-1].before, step.after, step.kind)
         else:
             merged.append(step)
     return tuple(merged)
@@ -98,7 +98,7 @@ class CausalOrder:
         by_session = self.traced.by_session
         definite = np.where(self.traced.is_definite[by_session], np.arange(self.rows), -1)
         before = np.append(-1, np.maximum.accumulate(definite))[: self.rows]
-        has = before >= beginnings(self.traced.session)
+        has = before >= chain_offsets(self.traced.session)
         previous = np.empty(self.rows, dtype=np.int64)
         previous[by_session] = np.where(has, by_session[before], -1)
         after = np.flatnonzero(previous >= 0)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from itertools import chain
 from typing import Final
 
-from ..reads_from.reading import Hop, Naming, rows_of
+from ..reads_from.reading import Explainer, Hop, rows_of
 from ..reads_from.traced import ReadsFrom
 from ..verdict import Anomaly
-from .execution import SessionClash
+from .execution import SessionConflict
 from .guarantees import Guarantees
 
 KIND: Final = "session-guarantee-cycle"
@@ -17,24 +17,24 @@ _KINDS: Final = {"wr": "wr", "conflict": "conflict"}
 """The reported kinds of edges. All other edges are reported as session order."""
 
 
-def involved(traced: ReadsFrom, found: SessionClash) -> list[int]:
+def involved_rows(traced: ReadsFrom, found: SessionConflict) -> list[int]:
     """Return the transactions that suffice to exhibit the conflict."""
     return rows_of(traced, [*found.cycle, *chain(*found.seen)], found.initial)
 
 
-def tell(traced: ReadsFrom, found: SessionClash, wanted: Guarantees) -> Anomaly:
+def explain_conflict(traced: ReadsFrom, found: SessionConflict, wanted: Guarantees) -> Anomaly:
     """Return the anomaly for a conflict. Operations are named by the index of their invocation event."""
-    explainer = _Teller(traced, wanted)
+    explainer = _Explainer(traced, wanted)
     lines = [*dict.fromkeys(map(explainer.hop, chain(*found.seen, found.cycle))), explainer.end(found)]
     drawn = dict.fromkeys(found.cycle if found.initial < 0 else found.seen[0])
-    hops = [(hop._replace(why=_KINDS.get(hop.why, "so")), explainer.hop(hop)) for hop in drawn]
+    hops = [(hop._replace(kind=_KINDS.get(hop.kind, "so")), explainer.hop(hop)) for hop in drawn]
     if found.initial >= 0:
         missed = Hop(int(traced.reads[found.initial, 0]), found.seen[0][0].before, "rw")
         hops.append((missed, explainer.missed(found).removeprefix("So ")))
-    return explainer.anomaly(KIND, involved(traced, found), lines, hops)
+    return explainer.anomaly(KIND, involved_rows(traced, found), lines, hops)
 
 
-class _Teller(Naming):
+class _Explainer(Explainer):
     def __init__(self, traced: ReadsFrom, wanted: Guarantees) -> None:
         super().__init__(traced)
         self.wanted = wanted
@@ -42,7 +42,7 @@ class _Teller(Naming):
     def hop(self, hop: Hop) -> str:
         before, after = self.name(hop.before), self.name(hop.after)
         order = f"in session {self.session(hop.after)} {after} follows {before}"
-        match hop.why:
+        match hop.kind:
             case "wr":
                 return self.returned(hop.before, hop.after, hop.read)
             case "ryw":
@@ -63,10 +63,12 @@ class _Teller(Naming):
                 )
 
     def _sees(self, which: str, after: str) -> str:
-        is_strong = self.wanted.together if which == "ordered" else self.wanted.joined
+        is_strong = (
+            self.wanted.strong_monotonic_writes if which == "ordered" else self.wanted.strong_writes_follow_reads
+        )
         return f"a read that sees {after} also sees its predecessors, and " if is_strong else ""
 
-    def end(self, found: SessionClash) -> str:
+    def end(self, found: SessionConflict) -> str:
         names = (
             " and ".join(name.replace("-", " ") for name in self.wanted.names) or "atomic visibility of transactions"
         )
@@ -74,7 +76,7 @@ class _Teller(Naming):
             return f"{self.missed(found)}: {names} cannot hold"
         return f"So each of these writes is ordered before itself: {names} cannot hold"
 
-    def missed(self, found: SessionClash) -> str:
+    def missed(self, found: SessionConflict) -> str:
         reader = self.name(int(self.traced.reads[found.initial, 0]))
         over = self.name(found.seen[0][0].before)
         return f"So {reader} saw the write of {over} but read the initial value{self.key(found.initial)}"

@@ -13,7 +13,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, to_json
-from .columns import trace_columns
+from .columns import infer_from_columns
 from .traced import (
     INITIAL,
     NEVER,
@@ -21,14 +21,14 @@ from .traced import (
     WRITES,
     NotApplicable,
     Numbers,
-    Oddity,
-    OddKind,
     Outside,
+    ReadAnomaly,
+    ReadAnomalyKind,
     ReadsFrom,
-    absence_is_start,
+    null_restores_initial,
     operation_at,
 )
-from .transactions import trace_transactions
+from .transactions import infer_from_transactions
 
 
 def reads_from(history: History, *, outside: Outside = "nothing") -> ReadsFrom:
@@ -49,7 +49,7 @@ def reads_from(history: History, *, outside: Outside = "nothing") -> ReadsFrom:
     known: dict[Outside, ReadsFrom | NotApplicable] = vars(history).setdefault("reads_from", {})
     if outside not in known:
         try:
-            known[outside] = _traced(history, outside)
+            known[outside] = _infer(history, outside)
         except NotApplicable as problem:
             known[outside] = problem
     found = known[outside]
@@ -58,16 +58,16 @@ def reads_from(history: History, *, outside: Outside = "nothing") -> ReadsFrom:
     return found
 
 
-def _traced(history: History, outside: Outside) -> ReadsFrom:
-    for trace in (trace_columns, trace_transactions):
+def _infer(history: History, outside: Outside) -> ReadsFrom:
+    for trace in (infer_from_columns, infer_from_transactions):
         if (found := trace(history, outside)) is not None:
             return found
-    return trace_operations(history, outside)
+    return infer_from_operations(history, outside)
 
 
-def trace_operations(history: History, outside: Outside) -> ReadsFrom:
+def infer_from_operations(history: History, outside: Outside) -> ReadsFrom:
     """Infer reads-from one operation at a time. This is the general algorithm and the reference for the fast paths."""
-    return _Tracing(history, outside).result()
+    return _Inference(history, outside).result()
 
 
 class Footprint(NamedTuple):
@@ -88,7 +88,7 @@ class Footprint(NamedTuple):
     internal: Sequence[tuple[int, int]] = ()
 
 
-class _Tracing:
+class _Inference:
     """The state of the general reads-from inference for one history."""
 
     def __init__(self, history: History, outside: Outside) -> None:
@@ -97,12 +97,12 @@ class _Tracing:
         for value in history.columns.values:  # use the same codes as the columns
             self.table.code(value)
         self.null = self.table.code(None)
-        self.untold = (
+        self.uninformative = (
             self.null if history.header.nil_read == "unknown" else ABSENT
         )  # a result that carries no information
         initial = history.header.initial
         self.initial = self.null if isinstance(initial, Missing) else self.table.code(initial)
-        self.absent = self.initial if absence_is_start(history) else self.null
+        self.absent = self.initial if null_restores_initial(history) else self.null
         pairing = history.pairing
         kinds = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], history.columns.kind[pairing.completion])
         self.is_ok = (kinds == CODES[Kind.OK]).tolist()
@@ -120,8 +120,8 @@ class _Tracing:
                 self.writers[written].append(each.number)
             for written in each.overwritten:
                 self.overwriters[written].append(each.number)
-        self.oddities: list[tuple[OddKind, int, int, int, int | None]] = []
-        self.started_as: dict[int, int] = {}
+        self.read_anomalies: list[tuple[ReadAnomalyKind, int, int, int, int | None]] = []
+        self.initial_values: dict[int, int] = {}
         self.fixed: set[int] = set()
         self.from_outside: dict[tuple[int, int], int] = {}
 
@@ -141,10 +141,10 @@ class _Tracing:
         for number, (action, key, argument, result) in enumerate(rows):
             name = names[action]
             if name in READS:
-                has_result = self.is_ok[number] and result != self.untold
+                has_result = self.is_ok[number] and result != self.uninformative
                 yield Footprint(number, reads=((key, result),) if has_result else ())
             elif name in WRITES:
-                yield Footprint(number, writes={key: self._left(argument)})
+                yield Footprint(number, writes={key: self._stored_value(argument)})
             elif name == "delete":
                 yield Footprint(number, writes={key: self.absent})
             elif name == "cas":
@@ -154,7 +154,7 @@ class _Tracing:
             else:
                 raise NotApplicable(f"{name} is neither a read nor a write", (self._operation(number),))
 
-    def _left(self, value: int) -> int:
+    def _stored_value(self, value: int) -> int:
         """Return the value that a read returns after `value` is written."""
         return self.absent if value in {ABSENT, self.null} else value
 
@@ -166,7 +166,9 @@ class _Tracing:
             raise NotApplicable("a rejected cas does not report the value that it read", (self._operation(number),))
         match self._value(argument):
             case (old, new):
-                return Footprint(number, ((key, self.table.code(old)),), {key: self._left(self.table.code(new))})
+                return Footprint(
+                    number, ((key, self.table.code(old)),), {key: self._stored_value(self.table.code(new))}
+                )
             case other:
                 raise self._malformed(number, f"cas takes a pair [old, new], got {to_json(other)}")
 
@@ -181,7 +183,7 @@ class _Tracing:
                 if key in writes:
                     overwritten.append((key, writes[key]))
                 writes[key] = value
-            elif not has_result or value == self.untold:
+            elif not has_result or value == self.uninformative:
                 continue
             elif writes.get(key, seen.setdefault(key, value)) != value:
                 internal.append((key, value))
@@ -217,8 +219,8 @@ class _Tracing:
                 if source >= 0 and source not in counted:
                     counted.add(source)
                     todo.append(source)
-            self.oddities += [("internal", number, *read, number) for read in self.transactions[number].internal]
-        return self._built(sorted(counted), traced)
+            self.read_anomalies += [("internal", number, *read, number) for read in self.transactions[number].internal]
+        return self._build(sorted(counted), traced)
 
     def _source(self, number: int, key: int, value: int) -> int | None:
         """Return the source of a read: an operation, INITIAL, an external write (below INITIAL), or None if anomalous."""
@@ -235,14 +237,14 @@ class _Tracing:
             return others[0]
         if self.outside == "anything" and not (finals or intermediates):
             return INITIAL - 1 - self.from_outside.setdefault(written, len(self.from_outside))
-        if self.outside == "start" and self.started_as.setdefault(key, value) == value:
+        if self.outside == "start" and self.initial_values.setdefault(key, value) == value:
             if self.is_ok[number] and not (finals or intermediates):
                 self.fixed.add(key)
             return INITIAL
-        self.oddities.append(self._oddity(number, key, value))
+        self.read_anomalies.append(self._classify(number, key, value))
         return None
 
-    def _oddity(self, number: int, key: int, value: int) -> tuple[OddKind, int, int, int, int | None]:
+    def _classify(self, number: int, key: int, value: int) -> tuple[ReadAnomalyKind, int, int, int, int | None]:
         """Classify a read that matches no final write of another transaction."""
         written = key, value
         writers = (*self.writers.get(written, ()), *self.overwriters.get(written, ()))
@@ -267,7 +269,7 @@ class _Tracing:
             tuple(self._operation(number) for number in [*writers[:3], reader]),
         )
 
-    def _built(self, counted: Sequence[int], traced: Mapping[int, Sequence[tuple[int, int]]]) -> ReadsFrom:
+    def _build(self, counted: Sequence[int], traced: Mapping[int, Sequence[tuple[int, int]]]) -> ReadsFrom:
         """Build a `ReadsFrom` with renumbered transactions, sessions and keys."""
         pairing, sessions, keys = self.history.pairing, Table(), Table()
         place = {number: at for at, number in enumerate(counted)} | {INITIAL: INITIAL}
@@ -290,17 +292,17 @@ class _Tracing:
             keys=[self._value(code) for code in keys.values],
             writes=np.array(writes, dtype=np.int64).reshape(-1, 2),
             reads=np.array(reads, dtype=np.int64).reshape(-1, 3),
-            oddities=tuple(
-                Oddity(
+            read_anomalies=tuple(
+                ReadAnomaly(
                     kind,
                     place[reader],
                     self._value(key),
                     self._value(value),
                     None if writer is None else self._operation(writer),
                 )
-                for kind, reader, key, value, writer in self.oddities
+                for kind, reader, key, value, writer in self.read_anomalies
             ),
-            started_as=tuple((self._value(key), self._value(value)) for key, value in self.started_as.items()),
+            initial_values=tuple((self._value(key), self._value(value)) for key, value in self.initial_values.items()),
             fixed=frozenset(at for at, key in enumerate(keys.values) if key in self.fixed),
         )
 

@@ -8,11 +8,11 @@ from typing import Any, ClassVar
 from ...histories.history import History
 from ..minimal import minimal_history
 from ..verdict import Anomaly, Objection, Refuted, Verdict, conclude
-from .collection import Record
+from .collection import CollectionHistory
 
 
 @dataclass(frozen=True, kw_only=True)
-class OfCollections:
+class CollectionChecker:
     """Base class of checkers for one property of a collection.
 
     Attributes:
@@ -35,7 +35,7 @@ class OfCollections:
             MalformedHistory: A read did not return an array.
         """
         record = self.record(history)
-        found = self.look(record)
+        found = self.find_violation(record)
         about: dict[str, Any] = {
             "checker": self.name,
             "operations": len(record.adds) + len(record.removes) + len(record.reads),
@@ -43,32 +43,32 @@ class OfCollections:
             "notes": history.remarks,
         }
         if isinstance(found, Anomaly):
-            return Refuted(self.minimal(found, history), **about)
+            return Refuted(self.shrink(found, history), **about)
         return conclude(doubt=found or "", **about)
 
-    def record(self, history: History) -> Record:
-        return Record(history, adds=self.adds, removes=self.removes, read=self.read)
+    def record(self, history: History) -> CollectionHistory:
+        return CollectionHistory(history, adds=self.adds, removes=self.removes, read=self.read)
 
-    def look(self, record: Record) -> Objection:
+    def find_violation(self, record: CollectionHistory) -> Objection:
         """Return an anomaly, the reason why the verdict is undecided, or None if the property holds."""
         raise NotImplementedError
 
-    def minimal(self, anomaly: Anomaly, history: History) -> Anomaly:
+    def shrink(self, anomaly: Anomaly, history: History) -> Anomaly:
         """Shrink the anomaly's history, preserving its kind and its leading operations."""
         involved = {operation.invocation for operation in anomaly.operations}
         excerpt = history.without(each for each in history.operations if each.invocation not in involved)
 
         def fails(part: History) -> bool:
-            found = self.look(self.record(part))
-            return isinstance(found, Anomaly) and self._about(found) == self._about(anomaly)
+            found = self.find_violation(self.record(part))
+            return isinstance(found, Anomaly) and self._signature(found) == self._signature(anomaly)
 
         return replace(anomaly, history=minimal_history(excerpt, fails))
 
-    def _about(self, anomaly: Anomaly) -> tuple[str, list[int]]:
+    def _signature(self, anomaly: Anomaly) -> tuple[str, list[int]]:
         return anomaly.kind, [operation.invocation for operation in anomaly.operations[: self.subjects]]
 
 
-def counts(record: Record) -> dict[str, int]:
+def counts(record: CollectionHistory) -> dict[str, int]:
     """Return the operation counts that a verdict reports as evidence."""
     removes = {"removes": len(record.removes)} if record.removes else {}
     return {
