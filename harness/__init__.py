@@ -1,1 +1,1 @@
-"""The world: what runs a system, hurts it, records it, and finds the smallest failure."""
+"""The test harness: runs a system, injects faults, records histories and traces, and shrinks failures."""

@@ -1,7 +1,8 @@
-"""The experiment that CAP rests on: a partition, a write on one side of it, then a read on the other.
+"""The CAP experiment: partition the cluster, write on one side, then read on the other.
 
-No system answers both and answers right (Gilbert and Lynch, "Brewer's conjecture and the feasibility of consistent,
-available, partition-tolerant web services", 2002, theorem 1). Which of the two it gives up, a plan like this shows.
+No system can complete both operations with linearizable results (Gilbert and Lynch, "Brewer's conjecture and the
+feasibility of consistent, available, partition-tolerant web services", 2002, theorem 1). The experiment shows whether a
+system gives up consistency or availability.
 """
 
 from __future__ import annotations
@@ -19,13 +20,13 @@ from .swarm import SIZE_WEIGHTS, generate_plan
 from .system import System
 
 EXPERIMENT: Final = "experiment"
-"""What it is called where other runs name their workload."""
+"""The workload name of an experiment's plan."""
 
 SETTLING_NS: Final = SECOND
-"""How long a system has to elect whom it needs; the partition begins a client timeout later."""
+"""Time allowed for leader election. The partition starts one client timeout later."""
 
 PARTITION_TIMEOUTS: Final = 4
-"""How many client timeouts the partition lasts: each operation has one to be answered in, and begins within another."""
+"""Duration of the partition in client timeouts: for each operation, one to start in and one to complete in."""
 
 
 def experiment_plan(
@@ -36,16 +37,16 @@ def experiment_plan(
     seed: int,
     settings: Mapping[str, Any] | None = None,
 ) -> Plan:
-    """The experiment of this seed: two clients and their nodes, on both sides of a total, symmetric cut.
+    """Return the experiment for `seed`: two clients and their nodes on opposite sides of a complete partition.
 
     Raises:
-        UsageError: the system names no experiment, or has never two nodes; or there is no such variant.
+        UsageError: The system defines no experiment or never has two nodes, or the variant does not exist.
     """
     experiment = system.experiment
     sizes = {size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes if size > 1}
     if experiment is None or not sizes:
-        raise UsageError(f"{system.name} has no experiment on two sides of a partition")
-    draw = SeededRng(stream(seed, "experiment"))
+        raise UsageError(f"{system.name} has no partition experiment")
+    rng = SeededRng(stream(seed, "experiment"))
     workload = next(iter(system.variant(variant).workloads))
     plan = generate_plan(
         system,
@@ -54,15 +55,15 @@ def experiment_plan(
         workload=workload,
         profile="calm",
         seed=seed,
-        nodes=draw.weighted(sizes),
+        nodes=rng.weighted(sizes),
         settings=settings,
     )
-    nodes = draw.shuffled(plan.node_ids)
-    cut = draw.between(1, len(nodes) - 1)
+    nodes = rng.shuffled(plan.node_ids)
+    cut = rng.between(1, len(nodes) - 1)
     timeout_ns = plan.client_timeout_ns
     cut_ns = SETTLING_NS + timeout_ns
     heal_ns = cut_ns + PARTITION_TIMEOUTS * timeout_ns
-    write_ns = cut_ns + 1 + draw.below(timeout_ns)
+    write_ns = cut_ns + 1 + rng.below(timeout_ns)
     operations = [
         _planned(0, write_ns, experiment.write, nodes[0]),
         _planned(1, write_ns + timeout_ns + 1, experiment.read, nodes[-1]),
@@ -80,7 +81,12 @@ def experiment_plan(
     )
 
 
-def _planned(client: int, at_ns: int, asked: Invocation, node: str) -> PlannedOperation:
+def _planned(client: int, at_ns: int, invocation: Invocation, node: str) -> PlannedOperation:
     return PlannedOperation(
-        client=client, at_ns=at_ns, action=asked.action, key=asked.key, argument=asked.argument, node=node
+        client=client,
+        at_ns=at_ns,
+        action=invocation.action,
+        key=invocation.key,
+        argument=invocation.argument,
+        node=node,
     )

@@ -1,4 +1,4 @@
-"""Modules of users, by their origin: the path of a Python file, or a dotted name. An origin finds its module in any process."""
+"""Loading of user modules by origin: a file path or dotted name that identifies the module in any process."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ from ..specs.objects import model_named
 
 
 def origin_of_file(name: str) -> str:
-    """The absolute path, where the name is that of a Python file; otherwise ""."""
+    """Return the absolute path if `name` is a Python file name, and "" otherwise."""
     return str(Path(name).resolve()) if name.endswith(".py") else ""
 
 
 def import_origin(origin: str) -> ModuleType:
-    """The module at that origin, imported once; whatever it raises comes through.
+    """Import the module at `origin` once, and return it. Exceptions from the module propagate.
 
     Raises:
-        UsageError: there is no such file.
+        UsageError: The file does not exist.
     """
     if not origin.endswith(".py"):
         return importlib.import_module(origin)
     if not Path(origin).exists():
-        raise UsageError(f"there is no file {as_typed(origin)}")
+        raise UsageError(f"no such file: {as_typed(origin)}")
     return _import_file(Path(origin))
 
 
 def import_plugin(origin: str) -> ModuleType:
-    """`import_origin` of what a user has named: whatever goes wrong is a `UsageError`."""
+    """Import a module that the user named, and report any failure as a `UsageError`."""
     try:
         return import_origin(origin)
     except UsageError:
@@ -44,31 +44,33 @@ def import_plugin(origin: str) -> ModuleType:
 
 
 def fetch(source: str) -> Any:
-    """What a source names.
+    """Return the object that `source` names, as `file.py:Name` or `module:Name`.
 
     Raises:
-        UsageError: it is no source, its module cannot be imported, or has nothing of that name.
+        UsageError: `source` is malformed, or its module cannot be imported or does not define the name.
     """
     origin, colon, name = source.rpartition(":")
     if not (origin and colon and name):
-        raise UsageError(f"{source!r} names no class or function; say which, as in file.py:Name or module:Name")
+        raise UsageError(f"{source!r} names no class or function; use file.py:Name or module:Name")
     origin = origin_of_file(origin) or origin
     if not is_module(origin):
-        raise UsageError(f"{source}: there is no module {origin}")
+        raise UsageError(f"{source}: no module named {origin}")
     found: Any = import_plugin(origin)
     for part in name.split("."):
         if not hasattr(found, part):
             own = [each for each, value in vars(found).items() if getattr(value, "__module__", None) == found.__name__]
-            raise UsageError(f"{as_typed(origin)} has no {name!r}; it has {', '.join(own) or 'nothing of its own'}")
+            raise UsageError(
+                f"{as_typed(origin)} has no {name!r}; it defines {', '.join(own) or 'no class or function'}"
+            )
         found = getattr(found, part)
     return found
 
 
 def model_of(model: Model[Any] | str) -> Model[Any]:
-    """The model itself, the shipped one of that name, or that of `file.py:Model`.
+    """Return the model for a built-in model's name, for `file.py:Model`, or for a model instance.
 
     Raises:
-        UsageError: there is none of that name, or what has it is no model.
+        UsageError: The name is unknown or does not refer to a model.
     """
     if not isinstance(model, str):
         return model
@@ -76,24 +78,27 @@ def model_of(model: Model[Any] | str) -> Model[Any]:
         return model_named(model)
     found = fetch(model)
     try:
-        made: Model[Any] = found() if isinstance(found, type) else found
+        instance: Model[Any] = found() if isinstance(found, type) else found
     except Exception as error:  # it may raise anything
-        raise UsageError(f"{model} cannot be made without arguments: {type(error).__name__}: {error}") from error
-    if lacking := [name for name in ("actions", "initial", "step") if not hasattr(made, name)]:
+        raise UsageError(f"{model} cannot be created without arguments: {type(error).__name__}: {error}") from error
+    if lacking := [name for name in ("actions", "initial", "step") if not hasattr(instance, name)]:
         raise UsageError(
-            f"{model} is no model, since it has no `{lacking[0]}`; a model has `actions`, `initial` and `step`"
+            f"{model} is not a model: it has no `{lacking[0]}`; a model needs `actions`, `initial` and `step`"
         )
-    return made
+    return instance
 
 
 def as_typed(path: Path | str) -> str:
-    """A path as somebody would type it in this folder."""
+    """Return `path` relative to the working directory if it is inside it, and unchanged otherwise."""
     here = Path.cwd()
     return str(Path(path).relative_to(here)) if Path(path).is_relative_to(here) else str(path)
 
 
 def is_module(origin: str) -> bool:
-    """Whether there may be a module: a file, or what is found from here, too."""
+    """Return whether `origin` is a Python file name or an importable module.
+
+    If the module is found only in the working directory, that directory is added to `sys.path`.
+    """
     if origin.endswith(".py"):
         return True
     if _is_found(origin):
@@ -102,25 +107,25 @@ def is_module(origin: str) -> bool:
     _reach(Path.cwd())
     if _is_found(origin):
         return True
-    sys.path[:] = before  # a misspelt name opens no folder to imports
+    sys.path[:] = before  # a misspelled name must not change the import path
     return False
 
 
 def _is_found(origin: str) -> bool:
     try:
         return importlib.util.find_spec(origin) is not None
-    except (ImportError, ValueError):  # a parent is missing, or the name is none
+    except (ImportError, ValueError):  # a parent package is missing, or the name is invalid
         return False
 
 
 def _import_file(path: Path) -> ModuleType:
-    """Import a file under a name that its path decides, so that it is imported once; its neighbours can be imported."""
+    """Import a file once, under a name derived from its path, and make its sibling modules importable."""
     name = f"{path.stem}_{blake2b(str(path).encode(), digest_size=6).hexdigest()}"
     if name in sys.modules:
         return sys.modules[name]
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
-        raise ImportError(f"{path} is no Python module")
+        raise ImportError(f"{path} is not a Python module")
     _reach(path.parent)
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
     try:
@@ -132,6 +137,5 @@ def _import_file(path: Path) -> ModuleType:
 
 
 def _reach(folder: Path) -> None:
-    """Let modules in that folder be imported, after all others."""
     if str(folder) not in sys.path:
         sys.path.append(str(folder))

@@ -1,7 +1,7 @@
-"""The plan of a run: everything that happens to a system from outside, as explicit data.
+"""Plans: the operations, faults and environment of a run, as explicit data.
 
-A run is a pure function of its plan; a seed only generates one. A plan is JSON, so it can be kept, shrunk, sent to a
-colleague and replayed.
+A run is a pure function of its plan, and a seed is only used to generate the plan. Plans are JSON, so they can be
+saved, shrunk, shared and replayed.
 """
 
 from __future__ import annotations
@@ -15,30 +15,60 @@ import msgspec
 from ..histories.errors import UsageError
 from ..histories.values import freeze, thaw
 
+__all__ = [
+    "LAST",
+    "LEADER",
+    "ClockSkew",
+    "Delay",
+    "Delivery",
+    "Disk",
+    "Expectation",
+    "Fault",
+    "Fences",
+    "Link",
+    "Occurrence",
+    "Phases",
+    "Plan",
+    "PlannedOperation",
+    "Program",
+    "Timing",
+    "frozen",
+    "module_of",
+    "parse_plan",
+    "plain",
+    "read_as",
+    "read_plan",
+    "write_plan",
+]
+
 T = TypeVar("T", bound=msgspec.Struct)
 
 LEADER: Final = "leader"
-"""In a fault: the node that began to lead last, when the fault begins; the first node while nobody has."""
+"""Placeholder in a fault for the most recent leader when the fault starts, or the first node if there is none."""
 
 LAST: Final = {"last": True}
-"""Inside an argument: what the client observed last, resolved when the operation begins: the result of its session's last
-ok operation on the same key that had one (neither null nor a truth value, which say nothing about the state), or null."""
+"""Placeholder in an argument for the value that the client last observed, resolved at invocation.
+
+It is the result of the session's latest ok operation on the same key, or null if there is none. Null and boolean
+results are skipped, because they do not reveal the state.
+"""
 
 
 Fences: TypeAlias = Literal["strict", "virtual"]
-"""What happens when code reaches for a clock or dice of its own: it ends the run, or it is answered (`harness.guards`)."""
+"""The mode of the determinism guards (`harness.guards`): a use of the system clock or RNG fails or is simulated."""
 
 Timing: TypeAlias = Literal["says", "preload", "kernel", "real"]
+"""The time mode of a node that is a child process; see `Program.time`."""
 
 
 class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a client is to do.
+    """An operation for a client to invoke.
 
     Attributes:
-        client: which one, from 0.
-        at_ns: not before this; it begins at max(at_ns, the client is free).
-        action, key, argument: as in `impl.node.Invocation`; the argument may hold LAST.
-        node: the node to turn to first; "" leaves it to the client.
+        client: The client's index, from 0.
+        at_ns: The earliest invocation time. If the client is busy then, the operation starts when it is free.
+        action, key, argument: As in `impl.node.Invocation`. The argument may contain `LAST`.
+        node: The node to contact first, or "" to let the client choose.
     """
 
     client: int
@@ -50,11 +80,11 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Occurrence(msgspec.Struct, frozen=True):
-    """The k-th time (from 1) that something happens at a node.
+    """The k-th occurrence (from 1) of an event at a node, used to trigger a fault.
 
-    An effect (`send`, `store`, `sync`, `set_timer`, ...), an input (`message`, `timer`), or a note of that kind
-    (`note:leads`). An effect is counted when it has been carried out (a `sync` when it begins), an input before it is
-    handled. A `node` of "*" counts over all nodes.
+    The event is an effect (`send`, `store`, `sync`, `set_timer`, ...), an input (`message`, `timer`) or a kind of note
+    (`note:leads`). An effect is counted after it is applied, a `sync` when it starts, and an input before it is
+    handled. If `node` is "*", occurrences are counted across all nodes.
     """
 
     node: str
@@ -63,25 +93,25 @@ class Occurrence(msgspec.Struct, frozen=True):
 
 
 class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
-    """One thing done to the system.
+    """A fault to inject.
 
     Attributes:
-        fault: its kind; `harness.faults.FAULTS` lists them with what they read from here.
-        at_ns: when it begins; None when `on` says so.
-        on: what it waits for instead.
-        undo_after_ns: how long until its inverse (restart, heal); None leaves it until the heal of the plan.
-        nodes: who is hit; nobody means all, or, with `on`, the node where it happened. "leader" is resolved when the
-            fault begins: whoever led last, or the first node.
-        sides: the sides of a partition; who is on no side is cut from all of them. Clients stand with the node they talk
-            to unless they are named.
-        cut: the links of a partition, in place of sides, each in one direction: "n1>n2". So can be said what no sides can:
-            a bridge, a ring of majorities, any directed graph.
-        mode: `drop`, `hold` (delivered after the heal) or `slow` (`amount_ns` late).
-        one_way: only what the first side sends to the others is hit.
-        rate: a probability, or a factor, by kind.
-        amount_ns: a duration, by kind.
-        count: how many, by kind.
-        joins: the name of the node that comes in, by kind: one that the plan does not begin with (n6 after five).
+        fault: The kind of fault. `harness.faults.FAULTS` lists the kinds and the fields that each one uses.
+        at_ns: The start time, or None if `on` triggers the fault.
+        on: The event that triggers the fault.
+        undo_after_ns: The time until the fault is undone (restart, heal). If None, it lasts until the plan's heal.
+        nodes: The affected nodes. Empty means all nodes or, with `on`, the node where the event occurred. "leader" is
+            resolved when the fault starts, to the most recent leader or else the first node.
+        sides: The sides of a partition. Nodes on no side are cut off from all sides. A client that is not named is on
+            the side of the node that it talks to.
+        cut: An alternative to `sides`: the directed links to cut, such as "n1>n2". This can express any directed graph,
+            including a bridge or a majorities ring.
+        mode: The effect on messages: `drop`, `hold` (deliver after the heal) or `slow` (delay by `amount_ns`).
+        one_way: Whether only messages from the first side to the others are affected.
+        rate: A probability or factor, depending on the kind.
+        amount_ns: A duration, depending on the kind.
+        count: A number, depending on the kind.
+        joins: The name of the joining node. It must not be an initial node (n6 in a cluster of five).
     """
 
     fault: str
@@ -100,10 +130,10 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 
 
 class Delay(msgspec.Struct, frozen=True, omit_defaults=True):
-    """How long a message is under way.
+    """A distribution of message delays.
 
-    `constant` is `min_ns`; `uniform` lies between both; `exponential` has `mean_ns` on top of `min_ns` and ends at
-    `max_ns`; other shapes are listed in `harness.randomness`.
+    `constant` is always `min_ns`. `uniform` ranges from `min_ns` to `max_ns`. `exponential` adds a delay with mean
+    `mean_ns` to `min_ns`, capped at `max_ns`. `harness.randomness.SHAPES` lists all shapes.
     """
 
     shape: str = "uniform"
@@ -113,13 +143,14 @@ class Delay(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Link(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a link does to messages all along.
+    """The behavior of a network link throughout a run.
 
     Attributes:
-        delay, loss, duplicate: of each message.
-        fifo: whether it keeps the order of sending.
-        bytes_per_s: its bandwidth; a message waits until those before it are through. 0: no limit.
-        queue: how many messages may be under way or wait; what is sent beyond that is lost. 0: no limit.
+        delay: The distribution of message delays.
+        loss, duplicate: The probability that a message is lost or duplicated.
+        fifo: Whether messages arrive in the order in which they were sent.
+        bytes_per_s: The bandwidth, or 0 for no limit. A message waits until earlier ones are transmitted.
+        queue: The maximum number of messages in flight or waiting, or 0 for no limit. Further messages are dropped.
     """
 
     delay: Delay = Delay()
@@ -131,28 +162,35 @@ class Link(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Disk(msgspec.Struct, frozen=True, omit_defaults=True):
-    """How a node's disk behaves: the duration of a `sync`, and whether a crash may leave a torn prefix of unsynced writes."""
+    """A node's disk: the duration of a `sync`, and whether a crash may leave a torn prefix of the unsynced writes."""
 
     sync_ns: int = 100_000
     torn: bool = False
 
 
 class ClockSkew(msgspec.Struct, frozen=True, omit_defaults=True):
-    """How a node's clocks differ from virtual time: offset of the wall clock, and drift of both in parts per million."""
+    """A node's clock error: the offset of its wall clock, and the drift of both clocks in parts per million."""
 
     offset_ns: int = 0
     drift_ppm: int = 0
 
 
 class Delivery(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The fate of one message, whatever its link says: `delay_ns`, or lost when that is None; how many copies arrive."""
+    """Overrides the link for one message: `copies` copies arrive after `delay_ns`, or none if that is None."""
 
     delay_ns: int | None = None
     copies: int = 1
 
 
 class Phases(msgspec.Struct, frozen=True):
-    """When the storm ends (everything heals), when workloads fall quiet, when final reads begin, and the end at the latest."""
+    """The phase boundaries of a run.
+
+    Attributes:
+        heal_ns: The end of the fault phase, when all faults heal.
+        quiet_ns: The time when the workload stops.
+        final_ns: The start of the final reads.
+        end_ns: The latest end of the run.
+    """
 
     heal_ns: int = 0
     quiet_ns: int = 0
@@ -161,9 +199,9 @@ class Phases(msgspec.Struct, frozen=True):
 
 
 class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a replay must find again: the digest, and the kind of anomaly by claim.
+    """The result that a replay must reproduce: the run's digest, and the kind of anomaly for each claim.
 
-    `source` is the digest of the code that ran (`campaigns.source`): only where it is the same must the run be.
+    `source` is the digest of the code that ran (`campaigns.source`). The run must be identical only if the code is.
     """
 
     digest: str = ""
@@ -172,15 +210,15 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Program(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What runs on each machine, where that is a child process (`harness.programs`).
+    """The program that each node runs as a child process (`harness.programs`).
 
     Attributes:
-        command: as it was typed, in words.
-        time: how its time passes: it `says` when it is done, the `preload` library governs it, the `kernel` is asked
-            whether it waits, or it runs in `real` time.
-        home: where the command was typed; in a file, as seen from the folder of that file.
-        patience_s: how long it may take to start, or to handle one input, by the real clock.
-        events_max: after so many events the run is cut off.
+        command: The command line, split into words.
+        time: The time mode. `says`: the program reports when it is idle. `preload`: a preloaded library controls its
+            time. `kernel`: the harness asks the kernel whether it is blocked. `real`: it runs in real time.
+        home: The working directory of the command. In a plan file, it is relative to the file's directory.
+        patience_s: The real-time limit for starting up or handling one input.
+        events_max: The number of events after which the run is cut off.
     """
 
     command: tuple[str, ...]
@@ -191,24 +229,24 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
-    """One run, from outside.
+    """All inputs of one run.
 
     Attributes:
-        system, variant, mutants: what is tested.
-        claims: the claims that a replay checks; none means all of the system's.
-        workload, profile: where operations and faults came from; a replay does not need them.
-        seed: of all luck inside the run.
-        nodes: how many; they are called n1, n2, ...; programs n0, n1, ..., as Maelstrom calls them.
-        front: whether an object in front of the machines is shared (`one`) or belongs to each client.
-        client_timeout_ns: after this an operation ends `info`, and its client is replaced.
-        settings: the system's parameters.
-        links: by link, "n1>n2", or "*" for all others; `disks` and `clocks` likewise by node.
-        deliveries: by message, "n1>n2#17" is the 17th (from 1) that n1 sends to n2.
-        forsaken: nodes that are dead for ever from the heal on: the heal is that of a quorum only.
-        fences: what happens when code reaches for a clock or dice of its own.
-        module: the module that has the system: a dotted name, or a file as seen from the folder of the plan; "" for one that
-            upheld finds by its name.
-        program: what runs on each machine; None: nodes in Python.
+        system, variant, mutants: The system under test.
+        claims: The claims that a replay checks. Empty means all claims of the system.
+        workload, profile: The sources of the operations and faults. A replay does not need them.
+        seed: The seed of all randomness during the run.
+        nodes: The number of nodes. They are named n1, n2, ..., or n0, n1, ... for programs, as in Maelstrom.
+        front: Whether all clients share one client object (`one`) or each has its own.
+        client_timeout_ns: The time after which an operation completes as `info` and its client is replaced.
+        settings: The system's parameters.
+        links: Link behavior by link ("n1>n2"), with "*" as the default. `disks` and `clocks` are keyed by node.
+        deliveries: Overrides for single messages. "n1>n2#17" is the 17th message (from 1) from n1 to n2.
+        forsaken: Nodes that crash permanently at the heal, so that only a quorum recovers.
+        fences: The mode of the determinism guards.
+        module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
+            upheld finds the system by name.
+        program: The program that each node runs, or None if the nodes are Python objects.
     """
 
     upheld: int = 1
@@ -238,28 +276,28 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def node_ids(self) -> tuple[str, ...]:
-        """n1, n2, ...; of programs n0, n1, ..."""
+        """The node names: n1, n2, ..., or n0, n1, ... for programs."""
         first = 0 if self.program else 1
         return tuple(f"n{number}" for number in range(first, first + self.nodes))
 
     @property
     def size(self) -> tuple[int, int]:
-        """How many operations it invokes, final reads included; and how many faults it has, and messages with a fate of their own."""
+        """The number of operations, including final reads, and the number of faults plus delivery overrides."""
         return len(self.operations), len(self.faults) + len(self.deliveries)
 
 
 def write_plan(plan: Plan) -> bytes:
-    """The plan as canonical JSON, one line to each operation and fault, so that two plans can be compared by eye.
+    """Return the plan as canonical JSON, with one line per operation and fault so that plans are easy to diff.
 
-    Strict fences are not mentioned, nor that there is no program.
+    `fences` and `program` are omitted if they have their default values.
     """
-    told: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
+    fields: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
-        del told["fences"]
+        del fields["fences"]
     if plan.program is None:
-        del told["program"]
+        del fields["program"]
     lines = []
-    for name, value in told.items():
+    for name, value in fields.items():
         if isinstance(value, list) and name in {"operations", "faults"} and value:
             inner = ",\n  ".join(msgspec.json.encode(item, enc_hook=plain).decode() for item in value)
             lines.append(f'"{name}":[\n  {inner}]')
@@ -269,38 +307,38 @@ def write_plan(plan: Plan) -> bytes:
 
 
 def module_of(path: Path) -> str:
-    """The module that has the system of the plan in this file, as a command line names it; "" where the plan names none.
+    """Return the module named by the plan file at `path`, in command-line form, or "" if it names none.
 
     Raises:
-        UsageError: the file cannot be read, or holds no plan.
+        UsageError: The file cannot be read or is not a plan.
     """
     module = read_plan(path).module
     return str((path.parent / module).resolve()) if module.endswith(".py") else module
 
 
 def read_plan(path: Path) -> Plan:
-    """The plan in a file.
+    """Read a plan from a file.
 
     Raises:
-        UsageError: the file cannot be read, or holds no plan; the text names the field.
+        UsageError: The file cannot be read or is not a plan. The message names the invalid field.
     """
     return read_as(Plan, path, "upheld run")
 
 
 def parse_plan(text: bytes) -> Plan:
-    """The plan in this JSON.
+    """Parse a plan from JSON.
 
     Raises:
-        UsageError: it holds no plan; the text names the field.
+        UsageError: The text is not a plan. The message names the invalid field.
     """
     return _parse_as(Plan, text, "upheld run")
 
 
 def read_as(kind: type[T], path: Path, command: str) -> T:
-    """The plan of any such kind in a file, as that command writes it.
+    """Read a plan of type `kind` from a file. Errors name `command` as the one that writes such plans.
 
     Raises:
-        UsageError: the file cannot be read, or holds no such plan; the text names the field.
+        UsageError: The file cannot be read or is not such a plan. The message names the invalid field.
     """
     try:
         return _parse_as(kind, path.read_bytes(), command)
@@ -316,13 +354,13 @@ def _parse_as(kind: type[T], text: bytes, command: str) -> T:
     except (msgspec.DecodeError, RecursionError) as error:
         raise UsageError(f"not a plan: {error}. Plans are written by `{command}`") from error
     if plan.upheld != 1:
-        raise UsageError(f"a plan of format {plan.upheld}; this upheld reads format 1")
+        raise UsageError(f"the plan has format {plan.upheld}; this version reads format 1")
     read: T = msgspec.structs.replace(plan, operations=frozen(plan.operations))
     return read
 
 
 def frozen(operations: tuple[T, ...]) -> tuple[T, ...]:
-    """Operations of a plan that was read, with their keys and arguments as values that nobody can change."""
+    """Return the operations with their keys and arguments converted to immutable values."""
     return tuple(
         msgspec.structs.replace(operation, **{name: freeze(getattr(operation, name)) for name in ("key", "argument")})
         for operation in operations
@@ -330,7 +368,7 @@ def frozen(operations: tuple[T, ...]) -> tuple[T, ...]:
 
 
 def plain(value: Any) -> Any:
-    """What msgspec is to write for a value of a plan that it does not know; its `enc_hook`."""
+    """Convert a frozen mapping to a type that msgspec can encode. This is the `enc_hook` for plans."""
     if isinstance(value, Mapping):
         return thaw(value)
-    raise NotImplementedError(f"{type(value).__name__} cannot stand in a plan")
+    raise NotImplementedError(f"{type(value).__name__} cannot be stored in a plan")

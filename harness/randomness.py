@@ -1,8 +1,8 @@
-"""All luck of a run: streams of their own for each purpose and place, and delays by table look-up.
+"""Seeded random streams, and delay distributions sampled from quantile tables.
 
-A stream is keyed by (seed, purpose, place), so that taking one fault or one client away does not shift anybody else's luck.
-Only `random()` and `getrandbits()` of `random.Random` are used, since their results are the same on any platform and in
-any version; seeds are strings put through blake2b, never `hash()`.
+Each stream is keyed by (seed, purpose, place), so removing a fault or client does not change any other stream. Only
+`random()` and `getrandbits()` of `random.Random` are used, because their results are the same on all platforms and
+Python versions. Stream keys are hashed with blake2b, never with `hash()`.
 """
 
 from __future__ import annotations
@@ -18,22 +18,22 @@ from ..histories.errors import UsageError
 from .plan import Delay
 
 QUANTILES: Final = 4096
-"""How many equally likely values a delay may have; a draw is twelve bits."""
+"""The number of equally likely values of a delay distribution. One sample uses 12 bits."""
 
 UNIT: Final = 10**9
-"""The scale of unit quantiles: a distribution of mean 1 as integers."""
+"""The fixed-point scale of unit quantiles."""
 
 T = TypeVar("T")
 
 
 def stream(seed: int, purpose: str, place: str = "") -> random.Random:
-    """The stream of this purpose at this place (a link, a node); call only `random()` and `getrandbits()` on it."""
+    """Return the stream for `purpose` at `place` (a link or node). Call only `random()` and `getrandbits()` on it."""
     key = blake2b(f"{seed}/{purpose}/{place}".encode(), digest_size=16).digest()
     return random.Random(int.from_bytes(key, "big"))  # noqa: S311  # reproducible on purpose
 
 
 class SeededRng:
-    """Dice (see `impl.node.Dice`) that draw from one stream."""
+    """An `impl.node.Rng` backed by one stream, with additional distributions for generating plans."""
 
     __slots__ = ("_bits", "_random")
 
@@ -41,11 +41,11 @@ class SeededRng:
         self._random, self._bits = source.random, source.getrandbits
 
     def random(self) -> float:
-        """A number in [0, 1)."""
+        """Return a random number in [0, 1)."""
         return self._random()
 
     def below(self, n: int, /) -> int:
-        """An integer in [0, n), each equally likely."""
+        """Return a uniformly distributed integer in [0, n)."""
         if n < 1:
             raise ValueError(f"there is no integer in [0, {n})")
         width = (n - 1).bit_length()
@@ -54,29 +54,29 @@ class SeededRng:
         return drawn
 
     def choice(self, options: Sequence[T], /) -> T:
-        """One of them."""
+        """Return a random element of `options`."""
         return options[self.below(len(options))]
 
     def shuffled(self, options: Sequence[T], /) -> list[T]:
-        """All of them, in a random order (Fisher and Yates)."""
-        cards = list(options)
-        for last in range(len(cards) - 1, 0, -1):
+        """Return the elements of `options` in random order (Fisher-Yates shuffle)."""
+        items = list(options)
+        for last in range(len(items) - 1, 0, -1):
             other = self.below(last + 1)
-            cards[last], cards[other] = cards[other], cards[last]
-        return cards
+            items[last], items[other] = items[other], items[last]
+        return items
 
-    # --- for plans: from integers and decimal arithmetic alone, so that a seed gives the same one everywhere
+    # --- for plans: only integer and decimal arithmetic, so that a seed gives the same plan on every platform
 
     def happens(self, of: int, among: int) -> bool:
-        """Whether something with so many chances among that many does."""
+        """Return True with probability `of / among`."""
         return self.below(among) < of
 
     def between(self, low: int, high: int) -> int:
-        """An integer in [low, high], each equally likely."""
+        """Return a uniformly distributed integer in [low, high]."""
         return low + self.below(high - low + 1)
 
     def weighted(self, weights: Mapping[T, int]) -> T:
-        """One of the keys, each with its weight."""
+        """Return a key of `weights`, with probability proportional to its weight."""
         drawn = self.below(sum(weights.values()))
         for option, weight in weights.items():
             drawn -= weight
@@ -85,11 +85,11 @@ class SeededRng:
         raise AssertionError("weights do not add up")
 
     def logarithmic(self, low: int, high: int) -> int:
-        """An integer in [low, high], each order of magnitude equally likely; rounded to two digits."""
+        """Return a log-uniform integer in [low, high], rounded to two significant digits."""
         return int(self._between_logarithms(Decimal(max(1, low)), Decimal(max(1, high)))) if high > low else low
 
     def rate(self, low: str, high: str) -> float:
-        """Likewise, for probabilities."""
+        """Return a log-uniform probability in [low, high], rounded to two significant digits."""
         return float(self._between_logarithms(Decimal(low), Decimal(high)))
 
     def _between_logarithms(self, low: Decimal, high: Decimal) -> Decimal:
@@ -103,17 +103,17 @@ class SeededRng:
 
 @lru_cache(maxsize=256)
 def delays(delay: Delay) -> tuple[int, ...]:
-    """The quantiles of a distribution of delays, in nanoseconds, ascending.
+    """Return the quantiles of a delay distribution in ascending order, in nanoseconds.
 
     Raises:
-        UsageError: there is no such shape, or a duration is negative, or `max_ns` lies below `min_ns`.
+        UsageError: The shape is unknown, a duration is negative, or `max_ns` is less than `min_ns`.
     """
     if delay.shape not in SHAPES:
-        raise UsageError(f"there is no delay of shape {delay.shape!r}; there are {', '.join(SHAPES)}")
+        raise UsageError(f"unknown delay shape {delay.shape!r}; choose from {', '.join(SHAPES)}")
     if delay.min_ns < 0 or delay.mean_ns < 0:
         raise UsageError(f"a delay cannot be negative: {delay}")
     if delay.shape != "constant" and delay.max_ns < delay.min_ns:
-        raise UsageError(f"a delay of at most {delay.max_ns} ns cannot be at least {delay.min_ns} ns")
+        raise UsageError(f"a delay's max_ns ({delay.max_ns}) is less than its min_ns ({delay.min_ns})")
     unit = _unit(delay.shape)
     if delay.shape in {"constant", "uniform"}:
         span = delay.max_ns - delay.min_ns
@@ -123,7 +123,7 @@ def delays(delay: Delay) -> tuple[int, ...]:
 
 @lru_cache
 def _unit(shape: str) -> tuple[int, ...]:
-    """The unit quantiles of a shape; computed in decimal arithmetic, so that no platform's libm has a say."""
+    """Return the unit quantiles of a shape. Decimal arithmetic makes them independent of the platform's libm."""
     with localcontext() as context:
         context.prec = 20
         return tuple(int(UNIT * one) for one in SHAPES[shape]())
@@ -142,17 +142,17 @@ def _exponential() -> list[Decimal]:
 
 
 def _lognormal() -> list[Decimal]:
-    """The exponential of a standard normal, over its mean: a median of 0.6, and one in a thousand at 13."""
+    """Return log-normal quantiles scaled to mean 1. The median is 0.6 and the 99.9th percentile is 13."""
     return [(z - Decimal("0.5")).exp() for z in _normal()]
 
 
 def _heavy_tail() -> list[Decimal]:
-    """Pareto with exponent 3/2, over its mean: the variance has no bound."""
+    """Return Pareto quantiles with exponent 3/2 (infinite variance), scaled to mean 1."""
     return [(-(1 - u).ln() * 2 / 3).exp() / 3 for u in _midpoints()]
 
 
 def _normal() -> list[Decimal]:
-    """Quantiles of the standard normal: Newton's method on its distribution function, from one quantile to the next."""
+    """Return standard normal quantiles, by Newton's method on the CDF, starting each from the previous one."""
     upper: list[Decimal] = []
     z = Decimal(0)
     for u in _midpoints()[QUANTILES // 2 :]:
@@ -167,7 +167,7 @@ def _density(z: Decimal) -> Decimal:
 
 
 def _from_median(z: Decimal) -> Decimal:
-    """The probability between 0 and z: density(z) times z + z^3/3 + z^5/(3*5) + ..."""
+    """Return P(0 < Z < z), which is density(z) * (z + z^3/3 + z^5/(3*5) + ...)."""
     term = total = z
     divisor = 3
     while abs(term) > Decimal("1e-14"):
@@ -184,4 +184,4 @@ SHAPES: Final[Mapping[str, Callable[[], list[Decimal]]]] = {
     "lognormal": _lognormal,
     "heavy_tail": _heavy_tail,
 }
-"""The shapes of delay; `plan.Delay` says what they take."""
+"""The delay distributions by name. `plan.Delay` describes their parameters."""

@@ -1,7 +1,7 @@
-"""From a seed to a plan: what happens to a system from outside, drawn swarm-fashion.
+"""Generation of a plan from a seed, using swarm testing (Groce et al., "Swarm Testing", ISSTA 2012).
 
-Each seed switches whole kinds of fault and of operation on or off and draws rates on a logarithmic scale, so that rare
-combinations do occur (Groce et al., Swarm Testing, ISSTA 2012).
+Each seed enables or disables whole kinds of fault and operation, and draws rates on a logarithmic scale, so that rare
+combinations occur.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ from .system import Budget, Stage, System, Variant, Workload
 
 STORM_NS: Final = (2 * SECOND, 4 * SECOND)
 RECOVERY_NS: Final = 2 * SECOND
-"""From the heal to the quiet, unless the settings of the system say `recovery_ns`."""
+"""The time from the heal to the quiet phase, unless the system's settings define `recovery_ns`."""
 END_NS: Final = 8 * SECOND
 DELAY_MAX_NS: Final = SECOND // 2
-"""No link takes longer, when no fault delays its messages; the bounds of claims are made of it."""
+"""The maximum link delay without faults. The time bounds of claims are derived from it."""
 
 SIZE_WEIGHTS: Final[Mapping[int, int]] = {1: 1, 2: 1, 3: 7, 4: 2, 5: 4, 6: 1, 7: 1}
 
@@ -44,48 +44,48 @@ def generate_plan(
     settings: Mapping[str, Any] | None = None,
     faults_of: Callable[[Storm], tuple[Fault, ...]] = draw_faults,
 ) -> Plan:
-    """The plan of this seed; the same for the same arguments, everywhere.
+    """Generate the plan for a seed. The same arguments give the same plan on every platform.
 
     Args:
-        system: whose budget says which faults there may be, and how many nodes.
-        variant: of the system under test.
-        mutants: in place of its own parts.
-        workload: one of the variant's.
-        profile: one of `faults.PROFILES`, or kinds of fault such as "crash,partition".
-        seed: of the plan, and of all luck in its run.
-        nodes: how many; None draws one of the system's sizes.
-        beyond_budget: whether faults may leave the budget.
-        claims: what a replay is to check.
-        settings: parameters of the system in place of its own and of drawn ones.
-        faults_of: draws the faults.
+        system: The system under test, which determines the fault budget and the cluster sizes.
+        variant: The name of the variant to test.
+        mutants: The names of the mutants to apply to the variant.
+        workload: The name of one of the variant's workloads.
+        profile: A key of `faults.PROFILES`, or a list of fault kinds such as "crash,partition".
+        seed: The seed for generating the plan and for all randomness during its run.
+        nodes: The number of nodes. If None, one of the system's cluster sizes is drawn.
+        beyond_budget: Whether to allow faults outside the fault budget.
+        claims: The claims that a replay checks.
+        settings: Overrides for the system's default and randomly drawn parameters.
+        faults_of: The function that generates the faults.
 
     Raises:
-        UsageError: there is no such variant, mutant, workload, profile or size.
+        UsageError: The variant, mutant, workload or profile is unknown, or `nodes` is less than 1.
     """
     built = system.variant(variant, mutants)
     if workload not in built.workloads:
         raise no_such("workload", workload, built.workloads, of=f"{system.name} {variant}")
     if nodes is not None and nodes < 1:
-        raise UsageError(f"a plan of {nodes} nodes; there must be one at least")
-    draw = SeededRng(stream(seed, "swarm", "cluster"))
-    size = nodes or draw.weighted({size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes})
+        raise UsageError(f"nodes must be at least 1, got {nodes}")
+    rng = SeededRng(stream(seed, "swarm", "cluster"))
+    size = nodes or rng.weighted({size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes})
     settings = {**built.settings, **_scaled(built, seed), **(settings or {})}
-    delay = _delay(draw)
-    timeout_ns = _client_timeout(draw, settings, delay)
-    phases = _phases(draw, settings, timeout_ns)
+    delay = _delay(rng)
+    timeout_ns = _client_timeout(rng, settings, delay)
+    phases = _phases(rng, settings, timeout_ns)
     names = tuple(f"n{number}" for number in range(1, size + 1))
-    clients = draw.weighted({1: 1, 2: 3, 3: 4, 4: 3, 5: 3, 6: 1})
+    clients = rng.weighted({1: 1, 2: 3, 3: 4, 4: 3, 5: 3, 6: 1})
     stage = Stage(
         nodes=names,
         clients=clients,
-        begin_ns=draw.between(0, 200) * MS,
+        begin_ns=rng.between(0, 200) * MS,
         heal_ns=phases.heal_ns,
         quiet_ns=phases.quiet_ns,
         final_ns=phases.final_ns,
         settings=settings,
-        intensity=draw.logarithmic(40, 150) // clients,
+        intensity=rng.logarithmic(40, 150) // clients,
     )
-    storm = Storm(
+    generator = Storm(
         SeededRng(stream(seed, "swarm", "faults")),
         kinds_within(system.budget, built, profile, beyond_budget=beyond_budget),
         _bounds(system.budget, built, size, beyond_budget=beyond_budget),
@@ -94,8 +94,8 @@ def generate_plan(
         heal_ns=phases.heal_ns,
         timeout_ns=timeout_ns,
     )
-    faults = faults_of(storm)
-    forsaken = storm.forsaken() if system.budget.forsaken and "crash" in storm.kinds else ()
+    faults = faults_of(generator)
+    forsaken = generator.forsaken() if system.budget.permanent_crashes and "crash" in generator.kinds else ()
     operations = _operations(built.workloads[workload], stage, seed, pinned=system.clients_pinned)
     return Plan(
         system=system.name,
@@ -109,11 +109,11 @@ def generate_plan(
         front=_front(built, seed),
         client_timeout_ns=timeout_ns,
         settings=settings,
-        operations=_without(storm.gone, operations, stage, pinned=system.clients_pinned),
+        operations=_without(generator.gone, operations, stage, pinned=system.clients_pinned),
         faults=faults,
         forsaken=forsaken,
         links={"*": _link(SeededRng(stream(seed, "swarm", "links")), delay)},
-        disks={"*": Disk(sync_ns=draw.logarithmic(20, 5_000) * 1_000)},
+        disks={"*": Disk(sync_ns=rng.logarithmic(20, 5_000) * 1_000)},
         phases=phases,
     )
 
@@ -122,21 +122,20 @@ def generate_plan(
 
 
 def _scaled(variant: Variant, seed: int) -> dict[str, Any]:
-    """The parameters that plans scale, each from luck of its own."""
+    """Draw the variant's randomized settings, each from its own stream."""
     return {name: drawn(SeededRng(stream(seed, "setting", name))) for name, drawn in variant.ranges.items()}
 
 
 def _front(variant: Variant, seed: int) -> Literal["one", "per_client"]:
-    """Whether all clients share the object in front of the machines."""
     if variant.front != "both":
         return variant.front
     return SeededRng(stream(seed, "swarm", "front")).choice(("one", "per_client"))
 
 
-def _delay(draw: SeededRng) -> Delay:
-    """A third of a millisecond to twenty-five on average, in any shape."""
-    mean_ns = draw.logarithmic(300, 25_000) * 1_000
-    shape = draw.weighted({"uniform": 4, "exponential": 3, "lognormal": 2, "heavy_tail": 1, "constant": 1})
+def _delay(rng: SeededRng) -> Delay:
+    """Draw a delay distribution of any shape, with a mean between 0.3 and 25 ms."""
+    mean_ns = rng.logarithmic(300, 25_000) * 1_000
+    shape = rng.weighted({"uniform": 4, "exponential": 3, "lognormal": 2, "heavy_tail": 1, "constant": 1})
     if shape == "uniform":
         return Delay(min_ns=mean_ns // 4, max_ns=2 * mean_ns)
     if shape == "constant":
@@ -144,19 +143,19 @@ def _delay(draw: SeededRng) -> Delay:
     return Delay(shape=shape, min_ns=mean_ns // 10, mean_ns=mean_ns, max_ns=min(DELAY_MAX_NS, 50 * mean_ns))
 
 
-def _link(draw: SeededRng, delay: Delay) -> Link:
-    """One in four keeps the order of sending. None is narrow or loses anything all along: the heal must end what hurts."""
-    return Link(delay=delay, fifo=draw.happens(1, 4))
+def _link(rng: SeededRng, delay: Delay) -> Link:
+    """Draw a link that is FIFO with probability 1/4. It has no loss or limits, which would outlast the heal."""
+    return Link(delay=delay, fifo=rng.happens(1, 4))
 
 
-def _client_timeout(draw: SeededRng, settings: Mapping[str, Any], delay: Delay) -> int:
-    """Ten median round trips at least; and what the system asks for by `client_timeout_ns`, or 0.3 to 1 s."""
-    asked = int(settings.get("client_timeout_ns") or draw.logarithmic(300, 1_000) * MS)
-    return max(asked, 20 * delays(delay)[QUANTILES // 2])
+def _client_timeout(rng: SeededRng, settings: Mapping[str, Any], delay: Delay) -> int:
+    """Return the setting `client_timeout_ns` or a random 0.3 to 1 s, but at least ten median round trips."""
+    requested_ns = int(settings.get("client_timeout_ns") or rng.logarithmic(300, 1_000) * MS)
+    return max(requested_ns, 20 * delays(delay)[QUANTILES // 2])
 
 
-def _phases(draw: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
-    heal_ns = draw.between(*(bound // MS for bound in STORM_NS)) * MS
+def _phases(rng: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
+    heal_ns = rng.between(*(bound // MS for bound in STORM_NS)) * MS
     quiet_ns = heal_ns + int(settings.get("recovery_ns", RECOVERY_NS))
     final_ns = quiet_ns + timeout_ns // 2
     end_ns = max(END_NS, final_ns + timeout_ns) if "recovery_ns" in settings else min(END_NS, final_ns + 2 * timeout_ns)
@@ -164,20 +163,22 @@ def _phases(draw: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Ph
 
 
 def _operations(workload: Workload, stage: Stage, seed: int, *, pinned: bool) -> tuple[PlannedOperation, ...]:
-    """What the workload asks for, but for the kinds of operation that this seed leaves out of the storm.
+    """Generate the workload's operations, omitting a random subset of its actions before the heal.
 
-    Kinds without which a run would prove nothing stay.
+    Actions in `workload.minimum` are never omitted, because the run would be vacuous without them.
     """
     planned = workload.operations(stage, SeededRng(stream(seed, "swarm", "operations")))
-    draw = SeededRng(stream(seed, "swarm", "actions"))
+    rng = SeededRng(stream(seed, "swarm", "actions"))
     actions = dict.fromkeys(operation.action for operation in planned if operation.at_ns < stage.heal_ns)
-    left_out = {action for action in actions if action not in workload.minimum and draw.happens(1, 4)}
-    kept = [operation for operation in planned if operation.action not in left_out or operation.at_ns >= stage.heal_ns]
-    return _pinned(kept, stage) if pinned else tuple(kept)
+    left_out = {action for action in actions if action not in workload.minimum and rng.happens(1, 4)}
+    enabled = [
+        operation for operation in planned if operation.action not in left_out or operation.at_ns >= stage.heal_ns
+    ]
+    return _pinned(enabled, stage) if pinned else tuple(enabled)
 
 
 def _pinned(planned: Sequence[PlannedOperation], stage: Stage) -> tuple[PlannedOperation, ...]:
-    """Each client stays, until the final reads, with the first node that it is to turn to."""
+    """Pin each client to the node of its first operation, until the final reads."""
     homes: dict[int, str] = {}
     for operation in planned:
         homes.setdefault(operation.client, operation.node or stage.nodes[operation.client % len(stage.nodes)])
@@ -190,29 +191,29 @@ def _pinned(planned: Sequence[PlannedOperation], stage: Stage) -> tuple[PlannedO
 def _without(
     gone: Sequence[str], planned: Sequence[PlannedOperation], stage: Stage, *, pinned: bool
 ) -> tuple[PlannedOperation, ...]:
-    """After the heal nobody is to turn to nodes that are not there any more, and final reads are of the others only."""
-    found = []
+    """Drop or unpin the operations after the heal that target permanently lost nodes."""
+    result = []
     for operation in planned:
         if operation.at_ns < stage.heal_ns or operation.node not in gone:
-            found.append(operation)
+            result.append(operation)
         elif operation.at_ns < stage.final_ns and not pinned:
-            found.append(replace(operation, node=""))
-    return tuple(found)
+            result.append(replace(operation, node=""))
+    return tuple(result)
 
 
-# --- the budget
+# --- the fault budget
 
 
 def kinds_within(budget: Budget, variant: Variant, profile: str, *, beyond_budget: bool) -> tuple[str, ...]:
-    """The kinds of fault of a profile that there may be; members cannot change where nobody changes them."""
-    beyond_it = {"join", "leave"} if variant.operator is None else set()
+    """Return the allowed fault kinds of a profile. Membership changes require a variant with an operator."""
+    unsupported = {"join", "leave"} if variant.operator is None else set()
     return tuple(
-        kind for kind in kinds_of(profile) if kind not in beyond_it and (beyond_budget or _allowed(budget, kind))
+        kind for kind in kinds_of(profile) if kind not in unsupported and (beyond_budget or _allowed(budget, kind))
     )
 
 
 def _bounds(budget: Budget, variant: Variant, size: int, *, beyond_budget: bool) -> Bounds:
-    """How far the faults may go; a minority of the nodes at most is ever lost, since each takes one from the quorum."""
+    """Return the limits for fault generation. Within the budget only a minority is lost, so a quorum remains."""
     minority = (size - 1) // 2
     return Bounds(
         down_max=size if beyond_budget else {"none": 0, "minority": minority, "all": size}[budget.crashed_max],

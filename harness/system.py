@@ -1,4 +1,4 @@
-"""The system under test: its variants, and the faults that it says it survives."""
+"""The definition of a system under test: its variants, workloads and fault budget."""
 
 from __future__ import annotations
 
@@ -9,27 +9,42 @@ from typing import Any, Final, Literal, Protocol, TypeAlias
 
 import msgspec
 
-from ..aliases import renamed_parameters
+from ..aliases import renamed_fields, renamed_parameters
 from ..histories.errors import UsageError, no_such
 from ..impl.node import Client, Context, Invocation, Node, Rng
 from ..specs.model import Model
 from .plan import Plan, PlannedOperation
+
+__all__ = [
+    "AS_STATED",
+    "Budget",
+    "ClientFactory",
+    "Experiment",
+    "Host",
+    "NodeFactory",
+    "Stage",
+    "System",
+    "Variant",
+    "Workload",
+    "kebab",
+    "with_mutants",
+]
 
 NodeFactory: TypeAlias = Callable[[Context], Node]
 ClientFactory: TypeAlias = Callable[[Context], Client]
 
 
 class Stage(msgspec.Struct, frozen=True, kw_only=True):
-    """What a workload is written for.
+    """The parameters of a run that a workload generates operations for.
 
     Attributes:
-        nodes: their names.
-        clients: how many there are.
-        begin_ns, heal_ns: operations of the storm begin between these.
-        quiet_ns: operations between the heal and this show whether the system recovers.
-        final_ns: final reads begin here.
-        settings: the parameters of the system in this run.
-        intensity: how many operations a client is to invoke in the storm, about.
+        nodes: The node names.
+        clients: The number of clients.
+        begin_ns, heal_ns: The interval in which the operations of the fault phase start.
+        quiet_ns: The end of the recovery phase. Operations between the heal and this time test recovery.
+        final_ns: The start of the final reads.
+        settings: The system's parameters in this run.
+        intensity: The approximate number of operations per client during the fault phase.
     """
 
     nodes: tuple[str, ...]
@@ -43,69 +58,71 @@ class Stage(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Workload(Protocol):
-    """Clients and what they do.
+    """A generator of client operations.
 
-    Values that are written are unique in the whole run and never the initial one, unless the workload is about small
-    domains. `minimum` is what has to complete ok, by action, while faults act; below it a run proves nothing.
+    Written values are unique within a run and differ from the initial value, unless the workload tests small domains. A
+    run in which fewer than `minimum` operations succeed under faults is vacuous.
     """
 
     @property
     def minimum(self) -> Mapping[str, int]:
-        """The least number of ok operations while faults act, by action."""
+        """The minimum number of operations, by action, that must complete ok while faults are active."""
         ...
 
     @renamed_parameters(dice="rng")
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run, the final reads included (pinned to a node each)."""
+        """Return all operations of a run, including the final reads, each of which is pinned to a node."""
         ...
 
 
 class Host(Protocol):
-    """Keeps what nodes have outside of the simulator, processes and folders, and is told what happens to their machines."""
+    """Manages the processes and directories of nodes that run outside the simulator, and applies faults to them."""
 
     def running(self, plan: Plan, now: Callable[[], int]) -> AbstractContextManager[None]:
-        """Lasts as long as a run, whose virtual time `now` tells; nothing of it is left afterwards."""
+        """Return a context manager that spans one run and cleans up after it. `now` returns the virtual time."""
         ...
 
     def crash(self, node: str) -> None:
-        """Its life has ended."""
+        """Kill the node's current incarnation."""
         ...
 
     def pause(self, node: str, *, is_paused: bool) -> None:
-        """It stands still, or goes on."""
+        """Pause or resume the node."""
         ...
 
     def wipe(self, node: str) -> None:
-        """It has lost its disk."""
+        """Erase the node's disk."""
         ...
 
 
 AS_STATED: Final = "as-stated"
-"""The variant of statements that no implementation can satisfy. It is the reference that they are held against."""
+"""The pseudo-variant for claims that no implementation can satisfy. They are checked against the reference."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Variant:
-    """One way to build the system.
+    """One implementation of a system.
 
     Attributes:
-        nodes: makes a node from its context.
-        client: makes a client from its context.
-        workloads: by name; a variant may lack operations that others have.
-        mutants: broken subclasses of the class in `nodes` or `client`, one small method overridden in each. A mutant that
-            another rule makes up for names the masks that switch such rules off in its class attribute `masked_by`.
-        masks: subclasses, too, which switch one of these rules off and are not wrong themselves.
-        settings: the parameters that a run begins with; plans may draw others from `ranges`.
-        ranges: for each parameter that plans scale: draws a value, given the dice.
-        front: whether an object in front of the machines is shared by all clients (then `client` makes a
-            `sequential.SequentialClient`, or another that can perform several operations at once); `both` lets plans draw.
-        runs: how many decided runs a claim about it needs, unless somebody asks for another number.
-        operator: makes the client that changes who is a member: it understands the actions `join` and `leave`, whose
-            argument is a node, and completes `ok` when the change has happened (or had already). None: the members are
-            fixed, and faults that need another set of them are beyond the system.
-        services: by their addresses, who else answers messages; they have no disk, and are never down or cut off.
-        host: of nodes that are processes.
-        drops_late: whether an operation is left out that is planned before the final phase and has not begun by the quiet.
+        nodes: Creates a node from its context.
+        client: Creates a client from its context.
+        workloads: The workloads by name. Variants may support different operations.
+        mutants: Buggy subclasses of the `nodes` or `client` class, each overriding one small method. If another rule of
+            the protocol hides a mutant's bug, the mutant's class attribute `masked_by` names the masks that disable
+            that rule.
+        masks: Subclasses that disable one such redundant rule and are correct by themselves.
+        settings: The default parameters. Plans may replace them with values drawn from `ranges`.
+        ranges: For each randomized parameter, a function that draws a value from an RNG.
+        front: Whether all clients share one client object (`one`), each has its own (`per_client`), or the plan chooses
+            (`both`). A shared object must support concurrent operations, as `sequential.SequentialClient` does.
+        runs: The default number of decided runs that a claim about this variant needs.
+        operator: Creates the client that changes the cluster membership. It must support the actions `join` and
+            `leave`, whose argument is a node, and complete `ok` once the change is in effect. If None, membership is
+            fixed and faults that change it are not injected.
+        services: Auxiliary services by address. They have no disk, and never crash or get partitioned.
+        host: Manages the nodes if they are processes.
+        drops_late: Whether to skip operations that are planned before the final phase but have not started by
+            `quiet_ns`.
     """
 
     nodes: NodeFactory
@@ -123,36 +140,37 @@ class Variant:
     drops_late: bool = False
 
 
+@renamed_fields(forsaken="permanent_crashes")
 @dataclass(frozen=True, kw_only=True)
 class Budget:
-    """The faults that a system declares to survive; plans stay within it unless they are told otherwise.
+    """The fault budget: the faults that a system claims to tolerate. Plans stay within it by default.
 
-    Within a budget, the nodes that leave, lose their disk or part of it, or are dead for ever are together a minority of
-    those that the cluster began with, since each of them takes one from the quorum; and whoever loses a disk comes back
-    under another name, as a member that must be taken in. So wipe, rollback, join and leave need an operator.
+    Within a budget, the nodes that leave, lose all or part of their disk, or crash permanently are together a minority
+    of the initial cluster, so that a quorum remains. A node that loses its disk rejoins as a new member under a new
+    name. The faults wipe, rollback, join and leave therefore require an operator.
 
     Attributes:
-        faults: the kinds of fault, by the names in `harness.faults.FAULTS`.
-        crashed_max: how many nodes may be down at the same time, those that are lost or have left included.
-        torn: whether a crash may leave a torn write.
-        forsaken: whether the heal may be that of a quorum only, the rest being dead for ever.
+        faults: The kinds of fault, as named in `harness.faults.FAULTS`.
+        crashed_max: How many nodes may be down at once, including those that were lost or have left.
+        torn: Whether a crash may leave a torn write.
+        permanent_crashes: Whether a minority of the nodes may stay down after the heal. Its old name is `forsaken`.
     """
 
     faults: frozenset[str] = frozenset()
     crashed_max: Literal["none", "minority", "all"] = "all"
     torn: bool = False
-    forsaken: bool = False
+    permanent_crashes: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
 class Experiment:
-    """What a system is asked when a partition is to show what it gives up: consistency, availability or both.
+    """The operations of the CAP experiment, which shows whether a system stays consistent or available.
 
     Attributes:
-        first: is asked before the partition, where `write` is to change something that is known everywhere.
-        write: changes what `read` observes.
-        read: is asked on the other side of the partition.
-        model: what both would do if there were one copy of the data.
+        first: An optional operation before the partition, which creates the replicated data that `write` changes.
+        write: An operation on one side of the partition that changes the result of `read`.
+        read: A later operation on the other side of the partition.
+        model: The sequential specification of these operations.
     """
 
     write: Invocation
@@ -163,15 +181,15 @@ class Experiment:
 
 @dataclass(frozen=True, kw_only=True)
 class System:
-    """A system under test. The fault budget is shared by all variants.
+    """A system under test. All variants share its fault budget.
 
     Attributes:
-        name: in kebab case.
-        variants: `reference`, and `as-written`, `as-meant` where there are such.
-        budget: what it declares to survive.
-        sizes: how many nodes plans may have.
-        clients_pinned: every client stays with one node (plans pin its operations).
-        experiment: what it is asked on both sides of a partition; None: nobody measures what it gives up.
+        name: The system's name, in kebab case.
+        variants: The implementations by name: `reference`, and optionally `as-written` and `as-meant`.
+        budget: The faults that the system claims to tolerate.
+        sizes: The cluster sizes that plans may use.
+        clients_pinned: Whether plans pin all operations of a client to one node.
+        experiment: The operations of the CAP experiment, or None if the system has none.
     """
 
     name: str
@@ -182,10 +200,10 @@ class System:
     experiment: Experiment | None = None
 
     def variant(self, name: str, mutants: Sequence[str] = ()) -> Variant:
-        """A variant, with these mutants in place of its own parts.
+        """Return the named variant with `mutants` applied.
 
         Raises:
-            UsageError: there is no such variant or mutant; the text lists those that there are.
+            UsageError: The variant or a mutant is unknown. The message lists the valid names.
         """
         built = name if name != AS_STATED else "reference"
         if built not in self.variants:
@@ -194,15 +212,15 @@ class System:
 
 
 def kebab(name: str) -> str:
-    """`VoteNotPersisted` is `vote-not-persisted`."""
+    """Convert a class name to kebab case: `vote-not-persisted` for `VoteNotPersisted`."""
     return "".join(f"-{letter.lower()}" if letter.isupper() else letter for letter in name).lstrip("-")
 
 
 def with_mutants(variant: Variant, names: Sequence[str], *, of: str) -> Variant:
-    """The variant with its node or client class replaced by one that has these mutations, all of them at once.
+    """Return `variant` with all the named mutants applied to its node and client classes.
 
     Raises:
-        UsageError: there is no mutant of that name, or it would replace nothing.
+        UsageError: A mutant is unknown, or subclasses neither the node class nor the client class.
     """
     if not names:
         return variant
@@ -213,12 +231,16 @@ def with_mutants(variant: Variant, names: Sequence[str], *, of: str) -> Variant:
     chosen = [known[name] for name in names]
     for mutant in chosen:
         if not any(isinstance(part, type) and issubclass(mutant, part) for part in (variant.nodes, variant.client)):
-            raise UsageError(f"{mutant.__name__} derives neither from the node class of {of} nor from its client class")
+            raise UsageError(f"{mutant.__name__} must subclass the node class or the client class of {of}")
     return replace(variant, nodes=_mutated(variant.nodes, chosen), client=_mutated(variant.client, chosen))
 
 
 def _mutated(original: Any, mutants: Sequence[type[Any]]) -> Any:
-    mine = tuple(mutant for mutant in mutants if isinstance(original, type) and issubclass(mutant, original))
-    if not mine:
+    applicable = tuple(mutant for mutant in mutants if isinstance(original, type) and issubclass(mutant, original))
+    if not applicable:
         return original
-    return mine[0] if len(mine) == 1 else type("And".join(mutant.__name__ for mutant in mine), mine, {})
+    return (
+        applicable[0]
+        if len(applicable) == 1
+        else type("And".join(mutant.__name__ for mutant in applicable), applicable, {})
+    )

@@ -1,4 +1,4 @@
-"""What clients do: the parts that workloads share, and the workloads of stores of keys and values."""
+"""Building blocks for workloads, and standard workloads for key-value stores and counters."""
 
 from __future__ import annotations
 
@@ -11,32 +11,45 @@ from ..impl.node import Rng
 from .plan import LAST, PlannedOperation
 from .system import Stage
 
+__all__ = [
+    "RARELY_TO_OFTEN",
+    "AddsAndReads",
+    "GetsAndPuts",
+    "Places",
+    "Usage",
+    "drawn",
+    "final_reads",
+    "operation",
+    "places",
+    "spread",
+]
+
 Places: TypeAlias = Callable[[], str]
-"""Names the node that the next operation turns to; "" leaves it to the client."""
+"""A function that returns the target node of a client's next operation, or "" to let the client choose."""
 
 
 @renamed_parameters(dice="rng")
 def spread(rng: Rng, count: int, begin_ns: int, end_ns: int) -> list[int]:
-    """So many moments between two, in order."""
+    """Return `count` random times between `begin_ns` and `end_ns`, sorted."""
     return sorted(begin_ns + rng.below(max(1, end_ns - begin_ns)) for _ in range(count))
 
 
 @renamed_parameters(dice="rng")
 def places(stage: Stage, rng: Rng) -> Places:
-    """How a client chooses nodes: it is free to, it stays with one, or it turns to any."""
+    """Draw a client's policy for target nodes: its own choice, one fixed node, or a random node each time."""
     match rng.below(3):
         case 0:
             return lambda: ""
         case 1:
-            mine = rng.choice(stage.nodes)
-            return lambda: mine
+            fixed = rng.choice(stage.nodes)
+            return lambda: fixed
         case _:
             return lambda: rng.choice(stage.nodes)
 
 
 @renamed_parameters(dice="rng")
 def drawn(rng: Rng, weights: Mapping[str, float]) -> str:
-    """One of the names, each with its weight."""
+    """Return a key of `weights`, with probability proportional to its weight."""
     possible = [name for name, weight in weights.items() if weight > 0]
     left = rng.random() * sum(weights.values())
     for name in possible[:-1]:
@@ -47,12 +60,12 @@ def drawn(rng: Rng, weights: Mapping[str, float]) -> str:
 
 
 RARELY_TO_OFTEN: Final = (0.0, 0.25, 1.0, 3.0)
-"""The weights that a run may give to an action; 0 leaves it out."""
+"""The weights that a run may give to an action. A weight of 0 disables the action."""
 
 
 @dataclass(frozen=True)
 class Usage:
-    """A workload without options: `operations` draws all operations of a run, and `minimum` is that of `system.Workload`."""
+    """A workload defined by a function. `operations` and `minimum` are as in `system.Workload`."""
 
     operations: Callable[[Stage, Rng], Sequence[PlannedOperation]]
     minimum: Mapping[str, int] = field(default_factory=dict)
@@ -60,18 +73,18 @@ class Usage:
 
 @dataclass(frozen=True, kw_only=True)
 class GetsAndPuts:
-    """Clients of a store read and write a few keys.
+    """A workload that reads and writes a few keys of a key-value store.
 
-    Every value that is written is unique: 1, 2, 3, ... A `cas` expects what its client saw last of that key. Each run
-    draws its own mix of actions; those in `always` are never rare. At the end every node is asked for every key.
+    Written values are unique: 1, 2, 3, ... A `cas` expects the value that its client last observed for the key. Each
+    run draws its own mix of actions. At the end, every key is read from every node.
 
     Attributes:
-        actions: those of get, put, delete and cas that the system has.
-        always: which of them every run has in numbers.
-        keys_max: how many keys a run has at most.
-        per_key: how many operations a key gets in the storm, about; further keys are taken into use when there are more.
-        after_heal: how many operations each client invokes between the heal and the quiet phase.
-        minimum: see `system.Workload`.
+        actions: The actions that the system supports, out of get, put, delete and cas.
+        always: The actions that are frequent in every run.
+        keys_max: The maximum number of keys in a run.
+        per_key: The approximate number of operations per key during the fault phase. Busier runs use more keys.
+        after_heal: The number of operations per client between the heal and the quiet phase.
+        minimum: See `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("get", "put")
@@ -83,7 +96,7 @@ class GetsAndPuts:
 
     @renamed_parameters(dice="rng")
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Return all operations of a run."""
         keys = self._keys(stage, rng)
         values = iter(range(1, 1_000_000_000))
         weights = self._mix(rng)
@@ -109,13 +122,13 @@ class GetsAndPuts:
 
 @dataclass(frozen=True, kw_only=True)
 class AddsAndReads:
-    """Clients of a counter add small numbers to it and read it; at the end every node is asked for it.
+    """A workload that adds small numbers to a counter and reads it. At the end, it is read from every node.
 
     Attributes:
-        add, read: what the two actions are called.
-        amount_max: clients add 1 to so much.
-        after_heal: how many operations each client invokes between the heal and the quiet phase.
-        minimum: see `system.Workload`.
+        add, read: The names of the two actions.
+        amount_max: The largest amount to add. The smallest is 1.
+        after_heal: The number of operations per client between the heal and the quiet phase.
+        minimum: See `system.Workload`.
     """
 
     add: str = "add"
@@ -126,7 +139,7 @@ class AddsAndReads:
 
     @renamed_parameters(dice="rng")
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Return all operations of a run."""
         weights = {self.add: 1.0, self.read: rng.choice(RARELY_TO_OFTEN)}
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
@@ -145,7 +158,7 @@ class AddsAndReads:
 def operation(
     client: int, at_ns: int, action: str, key: str, values: Iterator[int], node: str = ""
 ) -> PlannedOperation:
-    """One operation on a key; what it writes is the next of the values."""
+    """Return an operation on `key`. A `put` or `cas` writes the next element of `values`."""
     argument: Any = None
     match action:
         case "put":
@@ -156,9 +169,9 @@ def operation(
 
 
 def final_reads(stage: Stage, keys: Sequence[str | None], action: str = "get") -> list[PlannedOperation]:
-    """Each node is asked for each key, by clients in turn; of a system without keys the only one is None."""
-    asked = [(node, key) for key in keys for node in stage.nodes]
+    """Return a read of each key from each node, assigned to clients round-robin. Pass `[None]` if there are no keys."""
+    targets = [(node, key) for key in keys for node in stage.nodes]
     return [
         PlannedOperation(client=number % stage.clients, at_ns=stage.final_ns, action=action, key=key, node=node)
-        for number, (node, key) in enumerate(asked)
+        for number, (node, key) in enumerate(targets)
     ]

@@ -1,1 +1,4 @@
-"""Implementations: systems under test. Nothing here knows what it is checked against, or how."""
+"""Systems under test. They do not import the specifications or checkers that they are tested with.
+
+The `as_written` modules port the code of "the guide", an introductory text on distributed systems with examples in Go.
+"""

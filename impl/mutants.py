@@ -1,4 +1,4 @@
-"""Systems that are broken on purpose: which classes of a module are mutants."""
+"""Discovery of mutants: subclasses of a node or client with a deliberate bug."""
 
 from __future__ import annotations
 
@@ -7,6 +7,6 @@ from typing import Any
 
 
 def mutants_in(names: Mapping[str, Any], *broken: type[Any], but: Sequence[type[Any]] = ()) -> tuple[type[Any], ...]:
-    """What a module with these names defines as subclasses of the node, or of the client, that it breaks; in its order."""
+    """Return the subclasses of `broken` that a module defines, in definition order; `names` are its globals."""
     own = [each for each in names.values() if isinstance(each, type) and each.__module__ == names["__name__"]]
     return tuple(each for each in own if issubclass(each, broken) and each not in but)

@@ -1,15 +1,15 @@
-"""The contract between an implementation and whatever world it runs in.
+"""The interface between a system under test and the runtime that executes it.
 
-A node answers, it never acts: a handler takes an input and an `Outbox`, and writes down effects in the order in which the
-world must carry them out. No clock, no dice, no socket and no thread of its own, so the same node runs in the simulator,
-in a unit test, as a process and over TCP. One handler call is one atomic step.
+A node performs no I/O. Each handler receives an input and an `Outbox`, and writes its effects in the order in which the
+runtime must apply them. Because a node uses no system clock, global RNG, socket or thread, the same code runs in the
+simulator, in a unit test, as a process and over TCP. Each handler call is one atomic step.
 
     class Echo:
         def __init__(self, context: Context) -> None: ...
         def on_start(self, out: Outbox) -> None: ...
         def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-            if isinstance(message, Ask):
-                out.send(sender, Answer(in_reply_to=message.msg_id, text=message.text))
+            if isinstance(message, Ping):
+                out.send(sender, Pong(in_reply_to=message.msg_id, text=message.text))
         def on_timer(self, name: str, out: Outbox) -> None: ...
 """
 
@@ -20,9 +20,35 @@ from typing import Any, ClassVar, Final, Literal, Protocol, TypeAlias, TypeVar
 
 import msgspec
 
+__all__ = [
+    "DEFINITE",
+    "MS",
+    "SECOND",
+    "Client",
+    "ClientOutbox",
+    "Clock",
+    "Context",
+    "Dice",
+    "Effect",
+    "Error",
+    "Invocation",
+    "Key",
+    "Message",
+    "Node",
+    "NodeId",
+    "Outbox",
+    "Outcome",
+    "RecordingOutbox",
+    "Reply",
+    "Request",
+    "Rng",
+    "Value",
+    "snake",
+]
+
 NodeId: TypeAlias = str
 Key: TypeAlias = "str | tuple[str, int]"
-"""A place on a node's disk; a pair names a row of a table, such as ("log", 17)."""
+"""A key on a node's disk. A pair identifies a row of a table, such as ("log", 17)."""
 
 Value: TypeAlias = "None | bool | int | float | str | tuple[Value, ...] | Mapping[str, Value]"
 Outcome: TypeAlias = Literal["ok", "fail", "info"]
@@ -36,32 +62,32 @@ T = TypeVar("T")
 
 
 def snake(name: str) -> str:
-    """The name of a message type on the wire: `AppendEntries` is `append_entries`."""
+    """Return the wire name of a message type: `append_entries` for `AppendEntries`."""
     return "".join(f"_{letter.lower()}" if letter.isupper() else letter for letter in name).lstrip("_")
 
 
 class Message(msgspec.Struct, frozen=True, tag_field="type", tag=snake):
-    """What nodes and clients send each other; it *is* the body of a Maelstrom message.
+    """Base class of the messages that nodes and clients exchange. It serializes as the body of a Maelstrom message.
 
-    Each subclass repeats `frozen=True`. Fields are immutable all the way down (scalars, tuples, frozen structs), since
-    the world hands the receiver the sender's own object.
+    Each subclass must repeat `frozen=True`. Fields must be deeply immutable (scalars, tuples, frozen structs), because
+    the simulator passes the sender's object to the receiver without copying it.
     """
 
 
 class Request(Message, frozen=True):
-    """A message that wants an answer. `msg_id` is unique at its sender, and stays the same when the request is retried."""
+    """A message that expects a reply. `msg_id` is unique per sender and stays the same across retries."""
 
     msg_id: int
 
 
 class Reply(Message, frozen=True):
-    """The answer to the request with that `msg_id`."""
+    """A reply to the request whose `msg_id` equals `in_reply_to`."""
 
     in_reply_to: int
 
 
 class Error(Reply, frozen=True):
-    """A refusal, with Maelstrom's code; a *definite* one rules out that the request took effect, or ever will."""
+    """An error reply with a Maelstrom error code. After a *definite* error, the request never takes effect."""
 
     code: int
     text: str = ""
@@ -80,15 +106,16 @@ class Error(Reply, frozen=True):
 
     @property
     def definite(self) -> bool:
-        """Whether the request certainly took no effect. Codes that nobody knows are not definite."""
+        """Whether the request certainly had no effect. Unknown codes are not definite."""
         return self.code in DEFINITE
 
 
 DEFINITE: Final = frozenset({1, 10, 11, 12, 14, 20, 21, 22, 30})
+"""The Maelstrom error codes that guarantee that the request had no effect."""
 
 
 class Invocation(msgspec.Struct, frozen=True):
-    """What a client is asked to do; `node` is the one that it should turn to first, and "" leaves that to it."""
+    """An operation for a client to perform. `node` is the node to contact first; if it is "", the client chooses."""
 
     action: str
     key: Value = None
@@ -97,74 +124,74 @@ class Invocation(msgspec.Struct, frozen=True):
 
 
 class Outbox(Protocol):
-    """Where a handler writes its effects. One per incarnation of a node; a crash makes it inert."""
+    """Receives a handler's effects. Each incarnation of a node has its own outbox, which a crash disables."""
 
     def send(self, to: NodeId, message: Message, /) -> None:
-        """Send a message; it may be lost, late, repeated, or overtaken. To oneself is allowed and goes the same way."""
+        """Send a message, possibly to this node itself. It may be lost, delayed, duplicated or reordered."""
         ...
 
     def set_timer(self, name: str, delay_ns: int, /) -> None:
-        """Call `on_timer(name)` after this long by the node's monotonic clock; replaces a timer of that name."""
+        """Schedule `on_timer(name)` after `delay_ns` on the node's monotonic clock, replacing any timer of that name."""
         ...
 
     def cancel_timer(self, name: str, /) -> None:
-        """Forget the timer of that name, if there is one."""
+        """Cancel the named timer, if it is set."""
         ...
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        """Write to the disk; lost in a crash until `sync` has returned."""
+        """Write a value to disk. A crash loses the write unless a later `sync` has finished."""
         ...
 
     def erase(self, key: Key, /) -> None:
-        """Remove from the disk; undone by a crash until `sync` has returned."""
+        """Remove a key from disk. A crash undoes the removal unless a later `sync` has finished."""
         ...
 
     def sync(self) -> None:
-        """Make all writes so far durable. Later effects of this handler, and later inputs, wait until it has ended."""
+        """Make all earlier writes durable. Later effects of this handler and later inputs wait until it finishes."""
         ...
 
     def note(self, kind: str, /, *facts: Value) -> None:
-        """Tell the trace what just happened; the kinds and their facts are listed in `histories.trace.FACTS`."""
+        """Record an event in the trace. `histories.trace.FACTS` lists the kinds of note and their facts."""
         ...
 
 
 class ClientOutbox(Outbox, Protocol):
-    """What a client may do besides; it has no disk to speak of."""
+    """The outbox of a client, which can also complete operations. Clients have no durable storage."""
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
-        """End the operation. A second completion of the same operation is ignored."""
+        """Complete the current operation. Completing it a second time has no effect."""
         ...
 
 
 class Clock(Protocol):
-    """A node's own clocks, which faults may skew."""
+    """The local clocks of a node, which faults may skew."""
 
     def wall_ns(self) -> int:
-        """What the node believes the time to be; it may step back."""
+        """Return the node's wall-clock time, which may jump backward."""
         ...
 
     def monotonic_ns(self) -> int:
-        """Time since the node's machine started; it never goes back, but its rate may be off."""
+        """Return the time since the node's machine started. It never decreases, but it may drift."""
         ...
 
 
 class Rng(Protocol):
-    """A node's own luck, drawn from the plan's seed."""
+    """A node's random number generator, derived from the seed of the plan."""
 
     def random(self) -> float:
-        """A number in [0, 1)."""
+        """Return a random number in [0, 1)."""
         ...
 
     def below(self, n: int, /) -> int:
-        """An integer in [0, n)."""
+        """Return a random integer in [0, n)."""
         ...
 
     def choice(self, options: Sequence[T], /) -> T:
-        """One of them."""
+        """Return a random element of `options`."""
         ...
 
     def shuffled(self, options: Sequence[T], /) -> list[T]:
-        """All of them, in a random order."""
+        """Return a new list with the elements of `options` in random order."""
         ...
 
 
@@ -173,16 +200,16 @@ Dice = Rng
 
 
 class Context(msgspec.Struct, frozen=True):
-    """What a node or a client is made from.
+    """The environment that is passed to the constructor of a node or client.
 
     Attributes:
-        id: its own address.
-        peers: all nodes of the cluster in a fixed order, itself included where it is a node.
-        clock: its clocks.
-        dice: its luck.
-        stored: what its disk holds, for a node that starts again; empty for a client.
-        damaged: keys whose last value was torn by a crash or has rotted; they are not in `stored`.
-        settings: the system's own parameters, in nanoseconds where they are times.
+        id: The address of this node or client.
+        peers: All nodes of the cluster in a fixed order. For a node, this includes the node itself.
+        clock: The local clocks.
+        dice: The old name of `rng`, which is still the constructor's keyword. Read it as `context.rng`.
+        stored: The contents of the disk when a node restarts. Empty for a client.
+        damaged: Keys whose last value was lost to a torn write or to bit rot. They are absent from `stored`.
+        settings: The system's parameters. Durations are in nanoseconds.
     """
 
     id: NodeId
@@ -200,88 +227,88 @@ class Context(msgspec.Struct, frozen=True):
 
 
 class Node(Protocol):
-    """A participant. It is made anew by its factory, `factory(context)`, whenever its machine starts."""
+    """A member of the cluster. The runtime calls `factory(context)` for a new instance at every start and restart."""
 
     def on_start(self, out: Outbox, /) -> None:
-        """The machine has started."""
+        """Handle the start or restart of the node."""
         ...
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
-        """A message has arrived."""
+        """Handle an incoming message."""
         ...
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
-        """The timer of that name has run out."""
+        """Handle the expiry of the named timer."""
         ...
 
 
 class Client(Protocol):
-    """What turns an invocation into messages. It belongs to its system, and may retry with the same `msg_id`.
+    """The client library of a system, which turns invocations into messages. It may retry with the same `msg_id`.
 
-    It never gives up by itself: the world owns the timeout. When an attempt may have taken effect, and a later one is
-    refused, the operation still ends `info`.
+    A client does not time out by itself; the runtime enforces the timeout. If an attempt may have taken effect, the
+    operation must complete as `info`, even if a later attempt is rejected.
     """
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
-        """Begin an operation; the last one has ended."""
+        """Start an operation. The client's previous operation has completed."""
         ...
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
-        """A message has arrived."""
+        """Handle an incoming message."""
         ...
 
     def on_timer(self, name: str, out: ClientOutbox, /) -> None:
-        """The timer of that name has run out."""
+        """Handle the expiry of the named timer."""
         ...
 
 
 class Effect(msgspec.Struct, frozen=True):
-    """One line that a handler wrote into a `RecordingOutbox`: the name of the method, and its arguments."""
+    """One call recorded by a `RecordingOutbox`: the method's name and its arguments."""
 
     name: str
     arguments: tuple[Any, ...] = ()
 
 
 class RecordingOutbox:
-    """An outbox for unit tests: it keeps the effects, and carries none of them out."""
+    """An outbox for unit tests, which records effects in `effects` without applying them."""
 
     def __init__(self) -> None:
         self.effects: list[Effect] = []
 
     def send(self, to: NodeId, message: Message, /) -> None:
-        """Kept as `Effect("send", (to, message))`."""
+        """Record `Effect("send", (to, message))`."""
         self.effects.append(Effect("send", (to, message)))
 
     def set_timer(self, name: str, delay_ns: int, /) -> None:
-        """Kept as `Effect("set_timer", (name, delay_ns))`."""
+        """Record `Effect("set_timer", (name, delay_ns))`."""
         self.effects.append(Effect("set_timer", (name, delay_ns)))
 
     def cancel_timer(self, name: str, /) -> None:
-        """Kept as `Effect("cancel_timer", (name,))`."""
+        """Record `Effect("cancel_timer", (name,))`."""
         self.effects.append(Effect("cancel_timer", (name,)))
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        """Kept as `Effect("store", (key, value))`."""
+        """Record `Effect("store", (key, value))`."""
         self.effects.append(Effect("store", (key, value)))
 
     def erase(self, key: Key, /) -> None:
-        """Kept as `Effect("erase", (key,))`."""
+        """Record `Effect("erase", (key,))`."""
         self.effects.append(Effect("erase", (key,)))
 
     def sync(self) -> None:
-        """Kept as `Effect("sync")`."""
+        """Record `Effect("sync")`."""
         self.effects.append(Effect("sync"))
 
     def note(self, kind: str, /, *facts: Value) -> None:
-        """Kept as `Effect("note", (kind, *facts))`."""
+        """Record `Effect("note", (kind, *facts))`."""
         self.effects.append(Effect("note", (kind, *facts)))
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
-        """Kept as `Effect("complete", (outcome, result))`."""
+        """Record `Effect("complete", (outcome, result))`."""
         self.effects.append(Effect("complete", (outcome, result)))
 
     def sent(self, *kinds: type[Message]) -> list[tuple[NodeId, Message]]:
-        """The messages of these types (of all, if none is named) that were sent, with their receivers, in order."""
+        """Return (receiver, message) for each sent message of the given types (default: all), in order."""
         return [
             effect.arguments
             for effect in self.effects

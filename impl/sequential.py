@@ -1,18 +1,17 @@
-"""Nodes and clients in blocking style on the contract of `node.py`: for code that waits in the middle of a function.
+"""Base classes for writing nodes and clients with async/await, on top of the handler interface in `node.py`.
 
-A task is a coroutine that handler calls drive by hand; there is no event loop. It runs until it has to wait, and whatever
-it waits for (an answer, a timer, a lock) comes back as a handler call, which runs it on to its next wait. So each
-resumption is one atomic step, and between two of them anything may happen. A crash forgets all tasks with the node.
+A task is a coroutine that the handlers drive directly, without an event loop. It runs until it waits for a reply, a
+timer or a lock, and a later handler call resumes it. The code between two waits is one atomic step, and anything may
+happen between steps. A crash discards all tasks of the node.
 
     class Greeter(SequentialNode):
         async def handle(self, sender: NodeId, message: Message) -> None:
             if isinstance(message, Greet):
                 async with self.mutex:
-                    answer = await self.call("n2", Ask(msg_id=0, question="Who is there?"))
-                self.out.send(sender, Greeted(in_reply_to=message.msg_id, failed=isinstance(answer, Error)))
+                    reply = await self.call("n2", Ask(msg_id=0, question="Who is there?"))
+                self.out.send(sender, Greeted(in_reply_to=message.msg_id, failed=isinstance(reply, Error)))
 
-An exception that a task does not catch leaves the handler, and the world crashes the node: in Go a panic in any goroutine
-ends its process.
+An uncaught exception in a task propagates out of the handler and crashes the node, like a panic in a goroutine.
 """
 
 from __future__ import annotations
@@ -44,7 +43,7 @@ Task: TypeAlias = Coroutine["_Wait", Any, None]
 
 
 class _Wait:
-    """Suspends the task until somebody resumes it under this name; the value that it is resumed with is the result."""
+    """Suspends a task until it is resumed under `name`, and evaluates to the value that it is resumed with."""
 
     __slots__ = ("name",)
 
@@ -56,13 +55,13 @@ class _Wait:
 
 
 class SequentialNode:
-    """A node whose handlers may wait.
+    """A node whose message handlers are coroutines.
 
     Attributes:
-        context: what the node was made from.
-        out: the outbox of the current handler call.
-        call_timeout_ns: how long a call waits for its answer.
-        spawn_delay_ns: a spawned task begins after less than this, drawn from the node's dice.
+        context: The context that the node was constructed with.
+        out: The outbox of the current handler call.
+        call_timeout_ns: The default time that a call waits for its reply.
+        spawn_delay_ns: The exclusive upper bound on the random delay before a spawned task starts.
     """
 
     call_timeout_ns: int = SECOND
@@ -74,118 +73,121 @@ class SequentialNode:
         self._waiting: dict[str, Task] = {}
         self._spawned: dict[str, Callable[[], Task]] = {}
         self._gathering: dict[str, str] = {}
-        # An answer to a call of an earlier life must not find a call of this one: each life counts from elsewhere.
+        # Each incarnation starts from a random ID, so that a late reply to an earlier one matches no current call.
         self._number = context.rng.below(1 << 32) << 20
 
-    # --- what a subclass writes
+    # --- methods to override
 
     async def start(self) -> None:
-        """The first task, when the machine has started."""
+        """Run as the first task when the node starts or restarts."""
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """A new task for each message that is no answer to a call.
+        """Handle a message that is not a reply. Each message gets its own task.
 
         Raises:
-            NotImplementedError: a subclass says what to do with messages.
+            NotImplementedError: The subclass does not override this method.
         """
         raise NotImplementedError(f"{type(self).__name__} does not handle {type(message).__name__} from {sender}")
 
-    # --- what tasks may do
+    # --- methods for tasks
 
     async def call(self, peer: NodeId, request: Request, *, timeout_ns: int | None = None) -> Reply:
-        """The peer's answer to the request, which is sent once, under a fresh `msg_id` in place of the one it has.
+        """Send `request` to `peer` once, with a fresh `msg_id`, and return the reply.
 
-        A failure is a value, as in Go: the peer's `Error`, or one with the code TIMEOUT when no answer came in time.
+        Failures are returned, not raised: the result is the peer's `Error`, or an `Error` with code TIMEOUT if no reply
+        arrives in time.
         """
         number = self.fresh()
         name = f"call {number}"
         self.out.send(peer, msgspec.structs.replace(request, msg_id=number))
         self.out.set_timer(name, self.call_timeout_ns if timeout_ns is None else timeout_ns)
-        answer: Reply | None = await _Wait(name)
-        return answer or Error(in_reply_to=number, code=Error.TIMEOUT, text=f"no answer from {peer}")
+        reply: Reply | None = await _Wait(name)
+        return reply or Error(in_reply_to=number, code=Error.TIMEOUT, text=f"no answer from {peer}")
 
     async def insist(self, peer: NodeId, request: Request, *, every_ns: int) -> Reply:
-        """The peer's answer to the request, which is sent again after each `every_ns`, under one fresh `msg_id`.
+        """Send `request` to `peer` every `every_ns`, with one fresh `msg_id`, until a reply arrives. Return the reply.
 
-        An error that answers one of several attempts says nothing about the others: it comes back as no answer at all.
+        After more than one attempt, an error reply is converted to TIMEOUT, because another attempt may have taken
+        effect.
         """
         number = self.fresh()
         name = f"call {number}"
         request = msgspec.structs.replace(request, msg_id=number)
-        answer: Reply | None = None
+        reply: Reply | None = None
         attempts = 0
-        while answer is None:
+        while reply is None:
             self.out.send(peer, request)
             self.out.set_timer(name, every_ns)
             attempts += 1
-            answer = await _Wait(name)
-        if attempts > 1 and isinstance(answer, Error):
-            return Error(in_reply_to=number, code=Error.TIMEOUT, text=answer.text)
-        return answer
+            reply = await _Wait(name)
+        if attempts > 1 and isinstance(reply, Error):
+            return Error(in_reply_to=number, code=Error.TIMEOUT, text=reply.text)
+        return reply
 
     async def gather(
         self, requests: Mapping[NodeId, Request], *, enough: int | None = None, timeout_ns: int | None = None
     ) -> dict[NodeId, Reply]:
-        """Ask several peers at once; the answers by peer, in the order in which they came.
+        """Send requests to several peers concurrently, and return their replies by peer, in order of arrival.
 
-        It waits for all of them, or for `enough` that are no errors, and no longer than a call: who is missing then has not
-        answered in time.
+        Waits until all peers have replied, `enough` of them have replied without an error, or the timeout expires.
+        Peers that have not replied by then are missing from the result.
         """
-        name, asked = f"gather {self.fresh()}", {self.fresh(): peer for peer in requests}
-        for number, peer in asked.items():
+        name, peer_by_id = f"gather {self.fresh()}", {self.fresh(): peer for peer in requests}
+        for number, peer in peer_by_id.items():
             self._gathering[f"call {number}"] = name
             self.out.send(peer, msgspec.structs.replace(requests[peer], msg_id=number))
         self.out.set_timer(name, self.call_timeout_ns if timeout_ns is None else timeout_ns)
-        answers: dict[NodeId, Reply] = {}
-        needed = len(asked) if enough is None else enough
-        while len(answers) < len(asked) and sum(not isinstance(each, Error) for each in answers.values()) < needed:
-            answer: Reply | None = await _Wait(name)
-            if answer is None:
+        replies: dict[NodeId, Reply] = {}
+        needed = len(peer_by_id) if enough is None else enough
+        while len(replies) < len(peer_by_id) and sum(not isinstance(each, Error) for each in replies.values()) < needed:
+            reply: Reply | None = await _Wait(name)
+            if reply is None:
                 break
-            answers[asked[answer.in_reply_to]] = answer
+            replies[peer_by_id[reply.in_reply_to]] = reply
         else:
             self.out.cancel_timer(name)
-        for number in asked:
+        for number in peer_by_id:
             self._gathering.pop(f"call {number}", None)
-        return answers
+        return replies
 
     async def majority(self, request: Request, *, timeout_ns: int | None = None) -> dict[NodeId, Reply] | None:
-        """Ask all other nodes; the answers of so many that they are more than half of the cluster, with this node if it is one.
+        """Send `request` to all other nodes, and return the successful replies once they form a majority.
 
-        None where too few have answered in time without an error.
+        If the caller is a node, it counts toward the majority. Returns None if too few nodes reply successfully in
+        time.
         """
         others = [peer for peer in self.context.peers if peer != self.context.id]
         needed = len(self.context.peers) // 2 + 1 - (len(self.context.peers) - len(others))
-        answers = await self.gather(dict.fromkeys(others, request), enough=needed, timeout_ns=timeout_ns)
-        good = {peer: answer for peer, answer in answers.items() if not isinstance(answer, Error)}
+        replies = await self.gather(dict.fromkeys(others, request), enough=needed, timeout_ns=timeout_ns)
+        good = {peer: reply for peer, reply in replies.items() if not isinstance(reply, Error)}
         return good if len(good) >= needed else None
 
     async def sleep(self, delay_ns: int) -> None:
-        """Wait, by the node's monotonic clock."""
+        """Wait for `delay_ns` on the node's monotonic clock."""
         name = f"sleep {self.fresh()}"
         self.out.set_timer(name, delay_ns)
         await _Wait(name)
 
     def spawn(self, function: Callable[..., Task], *arguments: Any) -> None:
-        """Begin another task soon (`go function(arguments)`): nothing orders it against other tasks."""
+        """Start a concurrent task after a short random delay, like `go function(arguments)` in Go."""
         name = f"spawn {self.fresh()}"
         self._spawned[name] = lambda: function(*arguments)
         self.out.set_timer(name, self.context.rng.below(self.spawn_delay_ns))
 
     def fresh(self) -> int:
-        """A number that this node uses only once, also across its lives."""
+        """Return a number that this node has not used before, even in an earlier incarnation."""
         self._number += 1
         return self._number
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox, /) -> None:
-        """Run the first task."""
+        """Start the task `start()`."""
         self.out = out
         self._run(self.start())
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
-        """Resume what waits for this answer, if that still does, or begin a task that handles the message."""
+        """Resume the task that waits for a reply, if any, or start a task to handle any other message."""
         self.out = out
         if not isinstance(message, Reply):
             self._run(self.handle(sender, message))
@@ -198,13 +200,13 @@ class SequentialNode:
             self._run(self._waiting.pop(self._gathering.pop(name)), message)
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
-        """Resume the task that waits for this timer, or begin the one that was spawned with it."""
+        """Resume the task that waits for this timer, or start the spawned task that it belongs to."""
         self.out = out
         spawned = self._spawned.pop(name, None)
         self._run(spawned() if spawned else self._waiting.pop(name))
 
     def _run(self, task: Task, value: Any = None) -> None:
-        """Run the task on to its next wait, or to its end."""
+        """Run `task` until it waits or finishes."""
         try:
             wait = task.send(value)
         except StopIteration:
@@ -213,27 +215,27 @@ class SequentialNode:
 
 
 class SequentialClient(SequentialNode):
-    """A client whose operations may wait: the object that stands in front of the machines, on the side of its users.
+    """A client whose operations are coroutines.
 
-    Several operations may be under way at once, where all clients share one such object; what they have in common are its
-    fields, which die with it. Tasks that an operation has spawned go on when it has ended.
+    If all clients share one instance (`Variant.front`), several operations can be in progress at once. They share its
+    fields, which are not durable. Tasks spawned by an operation keep running after it completes.
 
         class Greeting(SequentialClient):
             async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-                answer = await self.call(invocation.node, Ask(msg_id=0))
-                return ("ok", answer.text) if isinstance(answer, Told) else refusal(answer)
+                reply = await self.call(invocation.node, Ask(msg_id=0))
+                return ("ok", reply.text) if isinstance(reply, AskOk) else refusal(reply)
     """
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """How the operation ends, and with which result.
+        """Perform an operation, and return its outcome and result.
 
         Raises:
-            NotImplementedError: a subclass says what its operations do.
+            NotImplementedError: The subclass does not override this method.
         """
         raise NotImplementedError(f"{type(self).__name__} has no operation {invocation.action}")
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
-        """Begin an operation."""
+        """Start a task that performs and completes the operation."""
         self.out = out
         self._run(self._complete(invocation, out))
 
@@ -243,15 +245,18 @@ class SequentialClient(SequentialNode):
 
 
 def refusal(answer: Reply) -> tuple[Outcome, Value]:
-    """How an operation ends whose only request was answered with an error, or not at all."""
+    """Return the outcome and error text of an operation whose only request failed or timed out.
+
+    The outcome is "fail" for a definite error and "info" otherwise.
+    """
     is_definite = isinstance(answer, Error) and answer.definite
     return ("fail" if is_definite else "info"), getattr(answer, "text", None)
 
 
 class Lock:
-    """Guards the memory of one node among its tasks, first come, first served.
+    """A FIFO mutex for the tasks of one node.
 
-    Like a Go mutex it belongs to nobody: who locks it twice waits for ever, and a crash forgets it.
+    Like a Go mutex, it has no owner and is not reentrant: a task that acquires it twice deadlocks. A crash resets it.
     """
 
     def __init__(self, node: SequentialNode) -> None:
@@ -259,7 +264,7 @@ class Lock:
         self._queue: deque[str] = deque()
 
     async def acquire(self) -> None:
-        """Wait until it is free, and take it."""
+        """Wait until the lock is free, then take it."""
         if not self._held:
             self._held = True
             return
@@ -268,10 +273,10 @@ class Lock:
         await _Wait(name)
 
     def release(self) -> None:
-        """Hand it to the task that has waited longest, which goes on in a step of its own.
+        """Pass the lock to the longest-waiting task, which resumes in a separate step.
 
         Raises:
-            RuntimeError: it is not held (in Go this ends the process).
+            RuntimeError: The lock is not held. In Go this is a fatal error.
         """
         if not self._held:
             raise RuntimeError("release of a lock that is not held")

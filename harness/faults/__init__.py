@@ -1,7 +1,8 @@
-"""The kinds of fault: what each is called, does and needs, and how a storm draws one.
+"""The catalog of fault kinds: their names, effects, parameters and random generation.
 
-A fault of a plan is data (`plan.Fault`). Whoever runs plans has a table of how each kind is done, as the simulator has in
-`simulator.faults`. The kinds stand in files by what they hit; a new kind is one entry of such a file, and one of each table.
+A fault in a plan is data (`plan.Fault`). Each runtime has a table that implements the kinds, such as
+`simulator.faults`. The modules of this package group the kinds by target. A new kind needs an entry in one of them and
+in each runtime's table.
 """
 
 from __future__ import annotations
@@ -29,8 +30,8 @@ FAULTS: Final[Mapping[str, FaultKind]] = {
 """Every kind of fault, by name."""
 
 
-def _names(*rooms: tuple[FaultKind, ...]) -> tuple[str, ...]:
-    return tuple(kind.name for room in rooms for kind in room)
+def _names(*groups: tuple[FaultKind, ...]) -> tuple[str, ...]:
+    return tuple(kind.name for group in groups for kind in group)
 
 
 PROFILES: Final[Mapping[str, tuple[str, ...]]] = {
@@ -44,14 +45,14 @@ PROFILES: Final[Mapping[str, tuple[str, ...]]] = {
     "clocks": _names(clocks.KINDS),
     "storm": tuple(FAULTS),
 }
-"""Named sets of kinds; a system gets those that its budget allows."""
+"""Named sets of fault kinds. A system gets the kinds that its fault budget allows."""
 
 
 def kinds_of(profile: str) -> tuple[str, ...]:
-    """The kinds of fault of a profile, or of a list such as "crash,partition", in the order of `FAULTS`.
+    """Return the fault kinds of a profile, or of a list such as "crash,partition", in the order of `FAULTS`.
 
     Raises:
-        UsageError: there is no such profile or kind; the text lists those that there are.
+        UsageError: The profile or a kind is unknown. The message lists the valid names.
     """
     if profile in PROFILES:
         return PROFILES[profile]

@@ -1,4 +1,4 @@
-"""Faults that are aimed at a moment of a run: few, and either long or repeated, which a storm seldom draws."""
+"""Faults targeted at one moment of a run: a few long or repeated faults, which random generation rarely produces."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from .drawing import draw_faults
 from .storm import Storm
 
 RESTARTS: Final = (8, 40)
-"""How many restarts follow one another: at least, and at most."""
+"""The minimum and maximum number of consecutive restarts."""
 
 
 class Moment(msgspec.Struct, frozen=True):
-    """When a node noted something, before the heal.
+    """A note that a node recorded before the heal.
 
     Attributes:
-        at_ns, node, note: when, who, and the kind of the note.
-        k, k_of_all: the k-th time (from 1) that this node noted that kind, and that any did.
+        at_ns, node, note: The time, the node and the kind of note.
+        k, k_of_all: The note's position (from 1) among notes of its kind, on this node and on all nodes.
     """
 
     at_ns: int
@@ -30,23 +30,24 @@ class Moment(msgspec.Struct, frozen=True):
 
 
 def aimed_faults(storm: Storm, moment: Moment) -> list[Fault]:
-    """An isolation or restarts from the moment on, mostly with a change of members; within the kinds and bounds of the storm.
+    """Return an isolation or a series of restarts from `moment` on, usually with a membership change.
 
-    One time in eight, and where there is no room for these, they are faults of any kind.
+    The faults respect the generator's kinds and bounds. With probability 1/8, or if no targeted fault is allowed,
+    ordinary random faults are returned instead.
     """
     draw = storm.draw
     storm.earliest_ns = moment.at_ns + 1
     aims = {aim: weight for kind, aim, weight in AIMS if kind in storm.kinds}
-    found = draw.weighted(aims)(storm, moment) if aims and draw.happens(7, 8) else []
-    if not found:
+    faults = draw.weighted(aims)(storm, moment) if aims and draw.happens(7, 8) else []
+    if not faults:
         return [fault for fault in draw_faults(storm) if (fault.at_ns or 0) > moment.at_ns]
     if draw.happens(2, 3):
-        found += _replacement(storm, moment, _soon_after(storm, found[0].at_ns or storm.earliest_ns))
-    return found
+        faults += _replacement(storm, moment, _soon_after(storm, faults[0].at_ns or storm.earliest_ns))
+    return faults
 
 
 def _isolation(storm: Storm, moment: Moment) -> list[Fault]:
-    """The leader, the node that took the step or any is in a minority until the heal: at once, or when the step has had its effect."""
+    """Isolate the leader, the moment's node or a random node in a minority until the heal, at once or soon after."""
     draw = storm.draw
     node = draw.choice((LEADER, LEADER, moment.node, draw.choice(storm.names)))
     others = draw.shuffled([name for name in storm.names if name != node])
@@ -56,7 +57,7 @@ def _isolation(storm: Storm, moment: Moment) -> list[Fault]:
 
 
 def _restarts(storm: Storm, moment: Moment) -> list[Fault]:
-    """The node crashes at the step and is back at once; so again at each such note, of any node or of this one."""
+    """Crash and immediately restart the node at this note and at later ones of its kind, on this or any node."""
     times = storm.draw.between(*RESTARTS)
     if storm.draw.happens(3, 4) and storm.may_be_down(times, moment.at_ns, storm.heal_ns):
         node, first = "*", moment.k_of_all
@@ -69,21 +70,21 @@ def _restarts(storm: Storm, moment: Moment) -> list[Fault]:
 
 
 def _replacement(storm: Storm, moment: Moment, at_ns: int) -> list[Fault]:
-    """The node that took the step leaves, or any, and a new one joins. Only founders leave, as in every storm."""
+    """Replace the moment's node or a random one with a new node. As always, only initial nodes leave."""
     is_own = storm.draw.happens(1, 2) and moment.node in storm.names
     node = moment.node if is_own else storm.draw.choice(storm.names)
-    found = []
+    faults = []
     if "leave" in storm.kinds and storm.may_go(node, at_ns):
-        found.append(Fault(fault="leave", at_ns=at_ns, nodes=(node,)))
+        faults.append(Fault(fault="leave", at_ns=at_ns, nodes=(node,)))
     if "join" in storm.kinds:
-        found.append(Fault(fault="join", at_ns=at_ns, joins=storm.newcomer()))
-    return found
+        faults.append(Fault(fault="join", at_ns=at_ns, joins=storm.newcomer()))
+    return faults
 
 
 def _soon_after(storm: Storm, at_ns: int) -> int:
-    """Within a quarter of the time that is left until the heal."""
+    """Return a time in the first quarter of the interval from `at_ns` to the heal."""
     return at_ns + storm.draw.below(1 + (storm.heal_ns - at_ns) // 4)
 
 
 AIMS: Final = (("partition", _isolation, 5), ("crash", _restarts, 3))
-"""The ways to hit a moment: the kind of fault that each needs, what draws it, and its weight."""
+"""The targeting strategies: the required fault kind, the generating function and its weight."""

@@ -1,4 +1,4 @@
-"""What is done to clocks."""
+"""Clock faults."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from .storm import Storm
 
 
 def _stands_still(fault: Fault) -> str:
-    return "" if fault.amount_ns else "jumps by an `amount_ns`, forward or back; 0 is no jump"
+    return "" if fault.amount_ns else "needs a nonzero `amount_ns`, positive or negative"
 
 
 def _never_jumps(fault: Fault) -> str:
-    return _stands_still(fault) or ("" if fault.count > 0 else "jumps `count` times a second, at least once")
+    return _stands_still(fault) or ("" if fault.count > 0 else "needs a `count` of at least 1 jump per second")
 
 
 def _stops(fault: Fault) -> str:
-    return "" if fault.rate > 0 else "runs at a `rate` above 0; a clock of rate 1 is right"
+    return "" if fault.rate > 0 else "needs a `rate` above 0; 1 means no drift"
 
 
 def _draw_strobe(storm: Storm) -> list[Fault]:
@@ -30,7 +30,7 @@ def _draw_strobe(storm: Storm) -> list[Fault]:
 
 
 def _jump(storm: Storm, kind: str) -> Fault:
-    """A millisecond to ten seconds, forward or back."""
+    """Draw a clock jump of 1 ms to 10 s, forward or backward."""
     sign = 1 if storm.draw.happens(1, 2) else -1
     return Fault(
         fault=kind,
@@ -50,23 +50,23 @@ def _draw_drift(storm: Storm) -> list[Fault]:
 KINDS: Final = (
     FaultKind(
         name="clock-offset",
-        does="the wall clocks of these nodes are off by `amount_ns`",
-        inverse="they jump back",
+        does="the wall clocks of the nodes are offset by `amount_ns`",
+        inverse="the offset is removed",
         reads=("nodes", "amount_ns"),
         draw=lambda storm: [replace(_jump(storm, "clock-offset"), undo_after_ns=storm.lasts_ns())],
         problem=_stands_still,
     ),
     FaultKind(
         name="clock-drift",
-        does="the clocks of these nodes, and so their timers, run `rate` times as fast as time",
-        inverse="they run at their old rate; what they show meanwhile stays",
+        does="the clocks and timers of the nodes run at `rate` times normal speed",
+        inverse="the old rate is restored; the accumulated error remains",
         reads=("nodes", "rate"),
         draw=_draw_drift,
         problem=_stops,
     ),
     FaultKind(
         name="clock-step",
-        does="the wall clocks of these nodes jump by `amount_ns`, forward or back, and stay there",
+        does="the wall clocks of the nodes jump permanently by `amount_ns`, forward or backward",
         inverse="",
         reads=("nodes", "amount_ns"),
         draw=lambda storm: [_jump(storm, "clock-step")],
@@ -74,8 +74,8 @@ KINDS: Final = (
     ),
     FaultKind(
         name="clock-strobe",
-        does="the wall clocks of these nodes jump `count` times a second, in turn away by `amount_ns` and back",
-        inverse="they are right again",
+        does="the wall clocks of the nodes jump back and forth by `amount_ns`, `count` times per second",
+        inverse="the clocks are correct again",
         reads=("nodes", "amount_ns", "count"),
         draw=_draw_strobe,
         problem=_never_jumps,

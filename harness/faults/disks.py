@@ -1,4 +1,4 @@
-"""What is done to disks."""
+"""Disk faults."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def _draw_torn(storm: Storm) -> list[Fault]:
 
 
 def _crash_at_a_write(storm: Storm, nodes: tuple[str, ...]) -> list[Fault]:
-    """A write is torn only when a crash meets with it."""
+    """Draw a crash during a write, without which no write is torn."""
     node = storm.draw.choice(nodes)
     if "crash" not in storm.kinds or not storm.may_be_down(1, 0, storm.heal_ns):
         return []
@@ -27,7 +27,7 @@ def _crash_at_a_write(storm: Storm, nodes: tuple[str, ...]) -> list[Fault]:
 
 
 def _draw_stopping(storm: Storm, kind: str) -> list[Fault]:
-    """Of a kind that stops a node until it ends."""
+    """Draw a fault of a kind that keeps a node down until the fault ends."""
     fault = replace(storm.for_a_while(kind), nodes=(storm.one_or_leader(),))
     rate = storm.draw.rate("0.02", "1") if kind == "fsync-error" else 0.0
     return [replace(fault, rate=rate)] if storm.bears(fault) else []
@@ -45,7 +45,7 @@ def _draw_rot(storm: Storm) -> list[Fault]:
 
 
 def _with_a_crash(storm: Storm, fault: Fault) -> list[Fault]:
-    """Of a kind that a node meets with when it starts: it is in force when a crash of that node ends."""
+    """Pair a fault that takes effect at startup with a crash, so that the node restarts while it is active."""
     at_ns, lasts_ns = storm.begin_ns(), storm.lasts_ns()
     if "crash" not in storm.kinds or not storm.may_be_down(1, at_ns, at_ns + lasts_ns):
         return []
@@ -56,8 +56,8 @@ def _with_a_crash(storm: Storm, fault: Fault) -> list[Fault]:
 KINDS: Final = (
     FaultKind(
         name="torn",
-        does="a crash of these nodes leaves a prefix of the unsynced writes, and damages the key of the next one",
-        inverse="a crash loses unsynced writes whole",
+        does="a crash preserves a prefix of the node's unsynced writes and corrupts the key of the next one",
+        inverse="a crash loses all unsynced writes",
         reads=("nodes",),
         draw=_draw_torn,
         most=1,
@@ -65,39 +65,38 @@ KINDS: Final = (
     ),
     FaultKind(
         name="fsync-error",
-        does="with probability `rate` a sync of these nodes fails: what it was to make durable is lost, and the node crashes "
-        "at that line",
-        inverse="syncs succeed, and nodes that crashed so start again",
+        does="a sync fails with probability `rate`: its writes are lost and the node crashes at that call",
+        inverse="syncs succeed and the crashed nodes restart",
         reads=("nodes", "rate"),
         draw=lambda storm: _draw_stopping(storm, "fsync-error"),
         problem=needs_rate,
     ),
     FaultKind(
         name="disk-full",
-        does="the next `store` of these nodes crashes them at that line",
-        inverse="there is room, and nodes that crashed so start again",
+        does="each of the nodes crashes at its next `store`",
+        inverse="writes succeed and the crashed nodes restart",
         reads=("nodes",),
         draw=lambda storm: _draw_stopping(storm, "disk-full"),
     ),
     FaultKind(
         name="disk-slow",
-        does="syncs of these nodes take `amount_ns` longer",
-        inverse="they take as long as the disk does",
+        does="syncs on the nodes take `amount_ns` longer",
+        inverse="syncs take their normal time",
         reads=("nodes", "amount_ns"),
         draw=_draw_slow,
         problem=needs_amount,
     ),
     FaultKind(
         name="read-error",
-        does="one of these nodes that starts cannot read its disk, and crashes at once",
-        inverse="disks can be read, and nodes that crashed so start again",
+        does="a starting node cannot read its disk and crashes immediately",
+        inverse="reads succeed and the crashed nodes restart",
         reads=("nodes",),
         draw=lambda storm: _with_a_crash(storm, Fault(fault="read-error", nodes=(storm.draw.choice(storm.names),))),
     ),
     FaultKind(
         name="rot",
-        does="when one of these nodes starts, each key on its disk is damaged with probability `rate`",
-        inverse="what is on a disk stays there; what was damaged stays so until it is written anew",
+        does="when a node starts, each key on its disk is corrupted with probability `rate`",
+        inverse="no more keys are corrupted; corrupt keys remain so until they are rewritten",
         reads=("nodes", "rate"),
         draw=_draw_rot,
         problem=needs_rate,

@@ -1,4 +1,4 @@
-"""What a kind of fault is: what it does, what it needs, and how a storm draws one."""
+"""The definition of a fault kind, and common validators for its fields."""
 
 from __future__ import annotations
 
@@ -15,27 +15,27 @@ def _nothing(_: Fault) -> str:
 
 
 def needs_amount(fault: Fault) -> str:
-    """What is wrong with a fault that has to last."""
+    """Return an error message if the fault has no `amount_ns`, and "" otherwise."""
     return "" if fault.amount_ns else "needs an `amount_ns` above 0"
 
 
 def needs_rate(fault: Fault) -> str:
-    """What is wrong with a fault that is a matter of chance."""
+    """Return an error message if the fault's `rate` is not a probability, and "" otherwise."""
     return "" if 0 <= fault.rate <= 1 else "needs a `rate` between 0 and 1"
 
 
 class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
-    """A kind of fault; how it is done is up to whoever runs a plan (for the simulator: `simulator.faults`).
+    """A kind of fault. Each runtime implements it separately; see `simulator.faults` for the simulator.
 
     Attributes:
-        name: in plans, budgets and reports.
-        does: what it does, in a sentence.
-        inverse: what ends it, in a sentence; "" where nothing does.
-        reads: which fields of `plan.Fault` it reads, besides those of when it begins and ends.
-        draw: draws one for a plan, or a series of them that belong together; none where the budget leaves no room.
-        problem: what is wrong with one of a plan, in words that follow its name; "" where nothing is.
-        most: how many times a storm draws it at most.
-        weight: how likely a storm is to have it, beside the others.
+        name: The name used in plans, budgets and reports.
+        does: A one-sentence description of the effect.
+        inverse: A one-sentence description of undoing the fault, or "" if it is permanent.
+        reads: The fields of `plan.Fault` that it uses, besides those for its start and end.
+        draw: Draws one fault or a related series. Returns an empty list if the fault budget does not allow it.
+        problem: Validates a fault. Returns an error message that reads on from the fault's name, or "".
+        most: The maximum number of draws per plan.
+        weight: The relative probability that a plan includes this kind.
     """
 
     name: str

@@ -1,4 +1,4 @@
-"""What is done to messages all the way along some links."""
+"""Link faults: loss, duplication, delay, reordering and capacity limits."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .storm import Storm
 
 
 def _nothing_passes(fault: Fault) -> str:
-    return "" if fault.count > 0 else "lets something pass: its `count` is at least 1"
+    return "" if fault.count > 0 else "needs a `count` of at least 1"
 
 
 def _on_messages(storm: Storm, kind: str, *, rate: float = 0.0, most_ms: int = 0, count: int = 0) -> list[Fault]:
@@ -29,57 +29,57 @@ _limit: Final = partial(FaultKind, reads=("nodes", "count"), problem=_nothing_pa
 KINDS: Final = (
     _by_chance(
         name="loss",
-        does="each message to or from these nodes is lost with probability `rate`",
-        inverse="no message is lost any more",
+        does="each message to or from the nodes is lost with probability `rate`",
+        inverse="messages are no longer lost",
         reads=("nodes", "rate"),
         draw=lambda storm: _on_messages(storm, "loss", rate=storm.draw.rate("0.005", "0.4")),
         weight=3,
     ),
     _by_chance(
         name="duplication",
-        does="with probability `rate` a message to or from these nodes arrives once more, up to `amount_ns` later",
+        does="with probability `rate` a message to or from the nodes arrives again, up to `amount_ns` later",
         inverse="each message arrives once",
         draw=lambda storm: _on_messages(storm, "duplication", rate=storm.draw.rate("0.01", "0.5"), most_ms=1_000),
         weight=2,
     ),
     _by_chance(
         name="delay",
-        does="with probability `rate` a message to or from these nodes is up to `amount_ns` late, and overtaken",
-        inverse="messages take as long as their link says",
+        does="with probability `rate` a message to or from the nodes is delayed by up to `amount_ns` and may be overtaken",
+        inverse="messages have their normal delay",
         draw=lambda storm: _on_messages(storm, "delay", rate=storm.draw.rate("0.02", "1"), most_ms=1_000),
         weight=3,
     ),
     _by_chance(
         name="reordering",
         does=(
-            "with probability `rate` a message to or from these nodes waits until a later one of its link has overtaken "
-            "it, or `amount_ns` have passed; never on a link that keeps the order of sending"
+            "with probability `rate` a message to or from the nodes is held until a later one on its link overtakes "
+            "it, for at most `amount_ns`; FIFO links are not affected"
         ),
-        inverse="what waits arrives, and no message waits any more",
+        inverse="held messages are delivered and no more are held",
         draw=lambda storm: _on_messages(storm, "reordering", rate=storm.draw.rate("0.02", "1"), most_ms=1_000),
         weight=2,
     ),
     FaultKind(
         name="heavy-tail",
         does=(
-            "each message to or from these nodes is later by about `amount_ns` on average: every second one by about half "
-            "of that, one in a thousand by thirty times that, none by more than fifty times"
+            "messages to or from the nodes get an extra delay with a mean of about `amount_ns`: the median is about "
+            "half of that, the 99.9th percentile 30 times and the maximum 50 times"
         ),
-        inverse="messages take as long as their link says",
+        inverse="messages have their normal delay",
         reads=("nodes", "amount_ns"),
         draw=lambda storm: _on_messages(storm, "heavy-tail", most_ms=50),
         most=2,
     ),
     _limit(
         name="bandwidth",
-        does="on each link to or from these nodes messages go one behind the other, `count` bytes of JSON a second",
-        inverse="what waits is under way at once, and messages wait for each other no more",
+        does="each link to or from the nodes transmits messages one at a time, at `count` bytes of JSON per second",
+        inverse="queued messages are sent at once and the limit is removed",
         draw=lambda storm: _on_messages(storm, "bandwidth", count=storm.draw.logarithmic(1_000, 1_000_000)),
     ),
     _limit(
         name="queue",
-        does="on each link to or from these nodes at most `count` messages are on their way; what is sent beyond is lost",
-        inverse="there is room for all messages",
+        does="each link to or from the nodes holds at most `count` messages in flight and drops the rest",
+        inverse="the limit is removed",
         draw=lambda storm: _on_messages(storm, "queue", count=storm.draw.logarithmic(1, 16)),
     ),
 )

@@ -1,7 +1,7 @@
-"""Nodes that come and go.
+"""Membership faults: nodes that join, leave or lose their disk.
 
-The cluster itself decides who is a member of it: whoever comes or goes, the operator asks for that (see `Variant.operator`).
-A fault without an inverse counts as in force until its `undo_after_ns`, or the heal.
+The cluster manages its own membership, so the operator (`Variant.operator`) requests every change. A fault that cannot
+be undone counts as active until its `undo_after_ns` or the heal.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from .storm import Storm
 
 
 def needs_operator(fault: Fault) -> bool:
-    """Whether it changes who is a member."""
+    """Return whether the fault changes the cluster membership."""
     return bool(fault.joins) or fault.fault in {"join", "leave"}
 
 
-# --- what makes no sense
+# --- validation
 
 
 def _no_newcomer(fault: Fault) -> str:
@@ -30,14 +30,14 @@ def _no_newcomer(fault: Fault) -> str:
 
 def _not_one_node(fault: Fault) -> str:
     here = fault.on is not None and not fault.nodes
-    return "" if len(fault.nodes) == 1 or here else "names exactly one node"
+    return "" if len(fault.nodes) == 1 or here else "must name exactly one node"
 
 
 def _no_rollback(fault: Fault) -> str:
     return _not_one_node(fault) or needs_amount(fault)
 
 
-# --- drawn
+# --- generation
 
 
 def _draw_join(storm: Storm) -> list[Fault]:
@@ -45,7 +45,7 @@ def _draw_join(storm: Storm) -> list[Fault]:
 
 
 def _draw_leave(storm: Storm) -> list[Fault]:
-    """One node, or as many at once as the budget lets go."""
+    """Draw the departure of one node, or of as many at once as the fault budget allows."""
     if not storm.bounds.is_operated:
         return []
     at_ns, lasts_ns = storm.begin_ns(), storm.lasts_ns()
@@ -55,7 +55,7 @@ def _draw_leave(storm: Storm) -> list[Fault]:
 
 
 def _draw_lost_disk(storm: Storm, kind: str, amount_ns: int) -> list[Fault]:
-    """Beyond the budget a node may come back in its own name, as if nothing had happened."""
+    """Draw a disk loss. Outside the fault budget, the node may restart under its old name."""
     node, at_ns = storm.draw.choice(storm.names), storm.begin_ns()
     lost = Fault(fault=kind, at_ns=at_ns, undo_after_ns=storm.lasts_ns(), nodes=(node,), amount_ns=amount_ns)
     if storm.bounds.is_unbounded and (not storm.bounds.is_operated or storm.draw.happens(1, 2)):
@@ -68,7 +68,7 @@ def _draw_lost_disk(storm: Storm, kind: str, amount_ns: int) -> list[Fault]:
 KINDS: Final = (
     FaultKind(
         name="join",
-        does="the node that `joins` starts with an empty disk, and the operator asks to take it in",
+        does="the node that `joins` starts with an empty disk, and the operator asks to add it",
         inverse="",
         reads=("joins",),
         draw=_draw_join,
@@ -78,7 +78,7 @@ KINDS: Final = (
     ),
     FaultKind(
         name="leave",
-        does="the operator asks to let this node go, which stops for ever when that is answered",
+        does="the operator asks to remove the node, which stops permanently once that succeeds",
         inverse="",
         reads=("nodes",),
         draw=_draw_leave,
@@ -88,9 +88,8 @@ KINDS: Final = (
     ),
     FaultKind(
         name="wipe",
-        does="this node crashes and loses its disk for ever; it is gone, and the operator asks to take in the one that "
-        "`joins` in its place",
-        inverse="where none joins, the same node starts again, with an empty disk",
+        does="the node crashes and loses its disk permanently; the operator asks to replace it with the node that `joins`",
+        inverse="if no node joins, the same node restarts with an empty disk",
         reads=("nodes", "joins"),
         draw=lambda storm: _draw_lost_disk(storm, "wipe", 0),
         problem=_not_one_node,
@@ -98,9 +97,9 @@ KINDS: Final = (
     ),
     FaultKind(
         name="rollback",
-        does="this node crashes, and its disk is again as it was `amount_ns` before; it is gone, and the operator asks to "
-        "take in the one that `joins` with that disk in its place",
-        inverse="where none joins, the same node starts again, with that disk",
+        does="the node crashes and its disk reverts to its state `amount_ns` earlier; the operator asks to replace it "
+        "with the node that `joins`, which gets that disk",
+        inverse="if no node joins, the same node restarts with that disk",
         reads=("nodes", "joins", "amount_ns"),
         draw=lambda storm: _draw_lost_disk(storm, "rollback", storm.draw.logarithmic(10, 2_000) * MS),
         problem=_no_rollback,

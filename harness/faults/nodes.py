@@ -1,4 +1,4 @@
-"""What is done to nodes."""
+"""Node faults: crashes, pauses and slow nodes."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ def _crash_on_event(storm: Storm) -> list[Fault]:
     node = "*" if draw.happens(1, 4) else draw.choice(storm.names)
     series = storm.series(node)
     restart_ns = draw.logarithmic(1, 20) * MS if draw.happens(1, 2) else _restart_ns(storm)
-    if not storm.may_be_down(len(series) if node == "*" else 1, 0, storm.heal_ns):  # nobody knows when
+    if not storm.may_be_down(len(series) if node == "*" else 1, 0, storm.heal_ns):  # it could start at any time
         return []
     return [Fault(fault="crash", on=on, undo_after_ns=restart_ns) for on in series]
 
 
 def _restart_ns(storm: Storm) -> int:
-    """At once, or a millisecond to two seconds later."""
+    """Draw a restart delay: zero, or 1 ms to 2 s."""
     return 0 if storm.draw.happens(1, 4) else storm.draw.logarithmic(1, 2_000) * MS
 
 
@@ -78,8 +78,8 @@ def _draw_slow_node(storm: Storm) -> list[Fault]:
 KINDS: Final = (
     FaultKind(
         name="crash",
-        does="these nodes lose their memory and every write that no sync has made durable",
-        inverse="they start again with what is on their disks",
+        does="the nodes lose their memory and all unsynced writes",
+        inverse="the nodes restart from their disks",
         reads=("nodes",),
         draw=_draw_crash,
         most=16,
@@ -87,17 +87,17 @@ KINDS: Final = (
     ),
     FaultKind(
         name="crash-loop",
-        does="these nodes crash, start again after `amount_ns`, and crash once more after as long, "
-        "`count` times, or until this ends when that is 0",
-        inverse="they start again, and crash no more",
+        does="the nodes alternate between down and up every `amount_ns`, "
+        "for `count` crashes, or until the fault ends if `count` is 0",
+        inverse="the nodes restart and stay up",
         reads=("nodes", "amount_ns", "count"),
         draw=_draw_crash_loop,
         problem=needs_amount,
     ),
     FaultKind(
         name="pause",
-        does="these nodes handle nothing: messages, timers and the end of syncs wait, also across a crash; clocks run on",
-        inverse="they go on with what waited, in its order",
+        does="the nodes freeze: messages, timers and sync completions wait, even across a crash; clocks keep running",
+        inverse="the nodes resume and handle the waiting inputs in order",
         reads=("nodes",),
         draw=_draw_pause,
         most=12,
@@ -105,8 +105,8 @@ KINDS: Final = (
     ),
     FaultKind(
         name="slow-node",
-        does="each input that these nodes handle keeps them busy for `amount_ns`, and later ones wait in their order",
-        inverse="they handle each input in no time",
+        does="the nodes take `amount_ns` to handle each input, and later inputs queue up",
+        inverse="the nodes handle inputs instantly",
         reads=("nodes", "amount_ns"),
         draw=_draw_slow_node,
         problem=needs_amount,

@@ -1,4 +1,4 @@
-"""Cuts of the network, and the shapes that they are drawn in."""
+"""Network partitions and their shapes."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ Sides = tuple[tuple[str, ...], ...]
 
 
 class Cut(msgspec.Struct, frozen=True):
-    """What is cut: as `sides` and `cut` of `plan.Fault`, one of the two."""
+    """A partition, given either as sides or as links, like `sides` and `cut` of `plan.Fault`."""
 
     sides: Sides = ()
     links: tuple[str, ...] = ()
 
 
 class Shape(msgspec.Struct, frozen=True, kw_only=True):
-    """A shape of partition.
+    """A partition shape.
 
     Attributes:
-        name: what people call it.
-        does: who can talk to whom, in a sentence.
-        cuts: gives such a cut of these nodes, which come in a random order.
-        least: with fewer nodes there is no such cut.
-        weight: how often it is drawn.
+        name: The common name of the shape.
+        does: A one-sentence description of which nodes can communicate.
+        cuts: Returns a partition of this shape for the given shuffled nodes.
+        least: The minimum number of nodes.
+        weight: The relative probability of drawing this shape.
     """
 
     name: str
@@ -64,16 +64,16 @@ def _leader(_: SeededRng, __: Sequence[str]) -> Cut:
 
 
 def _bridge(_: SeededRng, nodes: Sequence[str]) -> Cut:
-    """The first node is the bridge."""
+    """Split the nodes into two halves that are connected only through the first node."""
     half = len(nodes) // 2
     one, other = nodes[1 : half + 1], nodes[half + 1 :]
     return Cut(links=tuple(link for here in one for there in other for link in (f"{here}>{there}", f"{there}>{here}")))
 
 
 def _ring(_: SeededRng, nodes: Sequence[str]) -> Cut:
-    """On a ring each node talks with its neighbours at either hand, as many as it takes to be a majority with them.
+    """Arrange the nodes in a ring, where each hears just enough neighbors on both sides to form a majority.
 
-    Three nodes would all see each other that way, so each of them hears from its neighbour at one hand only.
+    Three nodes would be fully connected that way, so each of them hears only one neighbor.
     """
     size = len(nodes)
     reach = (size // 2 + 1) // 2
@@ -88,15 +88,15 @@ def _ring(_: SeededRng, nodes: Sequence[str]) -> Cut:
 
 
 def _random(draw: SeededRng, nodes: Sequence[str]) -> Cut:
-    """Each link, in each direction, for itself: from one in eight to seven in eight of them, and never none."""
+    """Cut each directed link independently, with a probability from 1/8 to 7/8. At least one link is cut."""
     links = [f"{sender}>{receiver}" for sender, receiver in permutations(nodes, 2)]
     chance = draw.between(1, 7)
     return Cut(links=tuple(link for link in links if draw.happens(chance, 8)) or (draw.choice(links),))
 
 
 SHAPES: Final = (
-    Shape(name="one node", does="one node alone, and the others together", cuts=_one_node, least=1, weight=2),
-    Shape(name="halves", does="two sides of the same size, or one larger by one", cuts=_halves, weight=2),
+    Shape(name="one node", does="one node is isolated from the others", cuts=_one_node, least=1, weight=2),
+    Shape(name="halves", does="two sides whose sizes differ by at most one", cuts=_halves, weight=2),
     Shape(
         name="majority and minority",
         does="more than half of the nodes on one side, and less than half on the other",
@@ -106,27 +106,27 @@ SHAPES: Final = (
     ),
     Shape(name="bridge", does="two halves that only one node connects", cuts=_bridge, least=3),
     Shape(name="majorities ring", does="every node hears a majority, no two the same one", cuts=_ring, least=3),
-    Shape(name="leader isolated", does="whoever led last when it begins, alone", cuts=_leader, least=1, weight=5),
-    Shape(name="random cut", does="some links, each in one direction for itself", cuts=_random),
+    Shape(name="leader isolated", does="the most recent leader is isolated", cuts=_leader, least=1, weight=5),
+    Shape(name="random cut", does="a random set of directed links is cut", cuts=_random),
 )
-"""The shapes that partitions are drawn in; a plan may hold any other."""
+"""The shapes of generated partitions. A handwritten plan may use any other shape."""
 
 
 SLOW_MAX_MS: Final = 500
-"""How late a slow partition that is drawn makes messages; several add up, and what is late when all heals comes later still."""
+"""The maximum delay of a generated slow partition. Delays add up, and delayed messages can outlast the heal."""
 
 MODES: Final[Mapping[Literal["drop", "hold", "slow"], int]] = {"drop": 5, "hold": 3, "slow": 1}
 
 
 def _problem(fault: Fault) -> str:
     if fault.cut and (fault.sides or fault.one_way):
-        return "has either sides or a `cut`, whose links have a direction already"
+        return "cannot combine a `cut` with `sides` or `one_way`"
     for link in fault.cut:
         ends = link.split(">")
         if len(ends) != 2 or not all(ends) or ends[0] == ends[1] or LEADER in ends:
-            return f"cuts {link!r}; a link is written 'n1>n2', with two names"
+            return f"cuts {link!r}; write a link as 'n1>n2', with two different names"
     if (fault.mode == "slow") != bool(fault.amount_ns):
-        return "says by `amount_ns` how late messages are if, and only if, its mode is slow"
+        return "needs an `amount_ns` if and only if its mode is slow"
     return ""
 
 
@@ -153,7 +153,7 @@ def _draw(storm: Storm) -> list[Fault]:
 
 
 def with_clients(draw: SeededRng, cut: Cut, nodes: Sequence[str], clients: Sequence[str]) -> Cut:
-    """Each client on a side of its own choice; where there are no sides, it stands where some node does."""
+    """Put each client on a random side. If the partition is a set of links, a client shares a random node's cuts."""
     if not cut.links:
         both = [list(side) for side in (*cut.sides, ())][:2]
         for client in clients:
@@ -166,7 +166,7 @@ def with_clients(draw: SeededRng, cut: Cut, nodes: Sequence[str], clients: Seque
 
 
 def _beside(client: str, node: str, links: Sequence[str]) -> Iterator[str]:
-    """The links of a client that are cut because those of a node are."""
+    """Yield the links of `client` that correspond to the cut links of `node`."""
     for link in links:
         sender, receiver = link.split(">")
         if node == sender:
@@ -179,10 +179,10 @@ KINDS: Final = (
     FaultKind(
         name="partition",
         does=(
-            "no message crosses between the `sides`, or goes along a link of the `cut`: by its `mode` it is dropped, held "
-            "until the partition ends, or slow (`amount_ns` late); `one_way` hits what the first side sends"
+            "messages between the `sides`, or on the links of the `cut`, are dropped, held until the partition ends, or "
+            "delayed by `amount_ns`, depending on `mode`; `one_way` affects only messages from the first side"
         ),
-        inverse="the network is whole, and what was held is sent on its way",
+        inverse="the network heals and held messages are sent",
         reads=("sides", "cut", "mode", "one_way", "amount_ns"),
         draw=_draw,
         problem=_problem,

@@ -1,6 +1,6 @@
-"""What all kinds of fault are drawn from: when one may begin, whom it may hit, and how much the system is to survive.
+"""Shared state for generating faults: start times, targets and the remaining fault budget.
 
-Many faults begin at the k-th occurrence of an event, which gets deeper than faults by the clock.
+Many faults are triggered by the k-th occurrence of an event, which reaches deeper states than timed faults do.
 """
 
 from __future__ import annotations
@@ -30,26 +30,28 @@ NOTES: Final[Mapping[str, int]] = {
     "posted": 1,
     "delivered": 1,
 }
-"""What a fault may wait for, notes with their weights: promises and answers are the delicate moments of a protocol. A note
-that a system never makes is waited for in vain."""
+"""The notes that can trigger a fault, with weights that favor critical steps such as votes and acknowledgments.
+
+A fault never starts if the system does not record its note.
+"""
 
 STOPPING: Final = frozenset({"crash", "crash-loop", "fsync-error", "disk-full", "read-error"})
-"""The kinds of fault that may keep a node down while they last."""
+"""The fault kinds that can keep a node down while they are active."""
 
 
 def in_order(names: Iterable[str]) -> tuple[str, ...]:
-    """These nodes, in the order of their numbers."""
+    """Return the node names sorted by number."""
     return tuple(sorted(names, key=lambda name: int(name[1:])))
 
 
 class Bounds(msgspec.Struct, frozen=True, kw_only=True):
-    """How far a storm may go.
+    """Limits on the generated faults.
 
     Attributes:
-        down_max: how many nodes may be down at the same time.
-        lost_max: how many nodes may go, die or lose part of their disk for ever.
-        is_operated: whether somebody can change who is a member.
-        is_unbounded: whether it may leave the budget of the system.
+        down_max: The maximum number of nodes that are down at once.
+        lost_max: The maximum number of nodes that leave, crash permanently or lose data on disk.
+        is_operated: Whether an operator can change the membership.
+        is_unbounded: Whether faults may exceed the system's fault budget.
     """
 
     down_max: int
@@ -59,18 +61,17 @@ class Bounds(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Storm:
-    """The time before the heal, in which faults begin.
+    """Draws the parameters of the faults before the heal, and tracks how much of the fault budget they use.
 
     Attributes:
-        draw: all its luck.
-        kinds: of which kinds there may be faults.
-        names, clients: of whom it may hit.
-        earliest_ns, heal_ns: from when on faults begin, and when it ends.
-        tempo_ms: how long faults last, about.
-        bounds: how far it may go.
-        is_lasting: whether the fault that is being drawn must last: operations must meet with faults for a run to prove
-            anything.
-        gone: the nodes that will not be there in the end.
+        rng: The source of all random choices.
+        kinds: The allowed fault kinds.
+        names, clients: The nodes and clients that faults may affect.
+        earliest_ns, heal_ns: The interval in which faults start.
+        tempo_ms: The typical duration of a fault.
+        bounds: The limits on the faults.
+        is_lasting: Whether the next fault must be long. A run is vacuous unless operations overlap with faults.
+        gone: The nodes that are permanently lost by the end of the run.
     """
 
     def __init__(
@@ -94,28 +95,28 @@ class Storm:
         self._newcomers = 0
 
     def begin_ns(self) -> int:
-        """Some time before the heal."""
+        """Draw a start time before the heal."""
         return self.earliest_ns + self.draw.between(0, (self.heal_ns - self.earliest_ns) // MS) * MS
 
     def lasts_ns(self) -> int:
-        """A third of the tempo of this storm to three times that; what reaches beyond the heal ends there."""
+        """Draw a duration between a third of `tempo_ms` and three times it. The heal ends a fault early."""
         return self.draw.logarithmic(self.tempo_ms // 3, 3 * self.tempo_ms) * MS
 
     def for_a_while(self, kind: str) -> Fault:
-        """A fault that begins at some time, and lasts for some time."""
+        """Draw a fault with a random start time and duration."""
         return Fault(fault=kind, at_ns=self.begin_ns(), undo_after_ns=self.lasts_ns())
 
     def bears(self, fault: Fault, many: int = 1) -> bool:
-        """`may_be_down`, for as long as such a fault lasts."""
+        """Call `reserve_downtime` for the duration of `fault`."""
         at_ns = fault.at_ns or 0
         return self.may_be_down(many, at_ns, at_ns + (fault.undo_after_ns or 0))
 
     def some(self) -> tuple[str, ...]:
-        """All nodes (named by nobody), or one."""
+        """Draw either all nodes (an empty tuple) or one node."""
         return () if self.draw.happens(1, 2) else (self.draw.choice(self.names),)
 
     def series(self, node: str) -> list[Occurrence]:
-        """The k-th occurrence of some event; or also the 2k-th, the 3k-th and so on."""
+        """Draw the k-th occurrence of a random event, and possibly the 2k-th, 3k-th and so on."""
         draw = self.draw
         if draw.happens(1, 2):
             event, largest = draw.choice(EFFECTS), 200
@@ -126,16 +127,16 @@ class Storm:
         return [Occurrence(node, event, k * time) for time in range(1, many + 1)]
 
     def one_or_leader(self) -> str:
-        """Whoever leads, or one node."""
+        """Draw either the leader placeholder or a random node."""
         return LEADER if self.draw.happens(1, 2) else self.draw.choice(self.names)
 
     def newcomer(self) -> str:
-        """The name of the next node that joins."""
+        """Return a name for the next node that joins."""
         self._newcomers += 1
         return f"n{len(self.names) + self._newcomers}"
 
     def may_be_down(self, many: int, begin_ns: int, end_ns: int) -> bool:
-        """Whether so many more nodes may be down then; if so, they are counted from now on."""
+        """Reserve downtime for `many` more nodes in the interval. Return False if that would exceed the bounds."""
         if self.bounds.down_max >= len(self.names):
             return True
         overlapping = sum(1 for begin, end in self._down if begin <= end_ns and begin_ns <= end)
@@ -145,20 +146,20 @@ class Storm:
         return True
 
     def may_spoil(self, node: str) -> bool:
-        """Whether this node may lose part of its disk for ever; if so, it is counted among the lost."""
+        """Count `node` as one that loses data on disk. Return False if that would exceed the bounds."""
         if node not in self._spoilt and len(self._spoilt) < self.bounds.lost_max:
             self._spoilt.append(node)
         return node in self._spoilt
 
     def may_go(self, node: str, at_ns: int) -> bool:
-        """Whether this node may be lost or leave for ever then; if so, it counts as lost, and as down from then on."""
+        """Count `node` as permanently lost from `at_ns` on. Return False if that would exceed the bounds."""
         if node in self.gone or not self.may_spoil(node) or not self.may_be_down(1, at_ns, self.heal_ns):
             return False
         self.gone.append(node)
         return True
 
     def count(self, fault: Fault, begin_ns: int) -> None:
-        """Count a fault that was drawn in another storm like this one, and began then."""
+        """Account for a fault from another generator with the same parameters, which started at `begin_ns`."""
         end_ns = self.heal_ns if fault.undo_after_ns is None else begin_ns + fault.undo_after_ns
         is_gone = fault.fault == "leave" or bool(fault.joins and fault.nodes)
         if fault.joins:
@@ -172,7 +173,7 @@ class Storm:
             self._down += [(begin_ns, end_ns)] * max(1, len(fault.nodes))
 
     def forsaken(self) -> tuple[str, ...]:
-        """The nodes that are dead for ever from the heal on: some of those that may still be lost, a minority at most."""
+        """Draw the nodes that crash permanently at the heal. Together with other lost nodes they are a minority."""
         most = min(self.bounds.lost_max, (len(self.names) - 1) // 2) - len(self._spoilt)
         many = self.draw.between(0, max(0, most))
         left = [name for name in self.names if name not in self._spoilt]

@@ -1,14 +1,14 @@
-"""Fences around a run: whatever a simulated system must not reach for says so, and names the line that tried.
+"""Determinism guards, which intercept nondeterministic calls from simulated code and report the calling line.
 
-They stand for the length of a run, on the simulating thread alone, around the code of nodes and clients: their factories
-and their handlers. Checkers, other threads and the simulator itself do not notice them. There are two modes:
+The guards are active during a run, on the simulating thread only, in the factories and handlers of nodes and clients.
+They do not affect checkers, other threads or the simulator. There are two modes:
 
-- *strict*: a call to anything in `guarded.GUARDED` ends the run with the place of the call;
-- *virtual*, for code that was not written for a simulator: clocks answer with the node's own clock, dice with a stream of
-  the plan's seed; threads, processes, sockets and sleep stay forbidden.
+- *strict*: a call to anything in `guarded.GUARDED` ends the run with an error that names the call site.
+- *virtual*, for code that was not written for a simulator: clock functions return the node's simulated time, and random
+  functions use a stream derived from the plan's seed. Threads, processes, sockets and sleep remain forbidden.
 
-No fence sees `datetime` (its clock is read in C, and its types cannot be changed), the order of sets, `id()`, or state
-that a module keeps; what depends on them is found by running a plan twice (`harness.determinism`).
+The guards cannot intercept `datetime` (it reads the clock in C, and its types cannot be patched), set iteration order,
+`id()` or module-level state. Running a plan twice detects dependence on those.
 """
 
 from __future__ import annotations
@@ -34,27 +34,27 @@ Guard = Callable[..., Any]
 
 @contextmanager
 def fenced(plan: Plan, factories: Iterable[Any] = ()) -> Iterator[None]:
-    """Guard a run of this plan on this thread.
+    """Guard a run of `plan` on the current thread.
 
     Args:
-        plan: its `fences` say which mode.
-        factories: of nodes and clients; names that their modules imported from guarded modules are guarded, too.
+        plan: The plan, whose field `fences` selects the mode.
+        factories: The node and client factories. Guarded functions that their modules imported by name are patched too.
 
     Raises:
-        NondeterministicRun: a node or a client called something that is guarded; even if it caught the exception itself.
+        NondeterministicRun: A node or client made a forbidden call, even if it caught the exception.
     """
-    fence = _Fence(plan)
-    with _standing(fence, modules_of(factories)):
+    scope = _Fence(plan)
+    with _standing(scope, modules_of(factories)):
         yield
-    if fence.caught is not None:
-        raise fence.caught
+    if scope.caught is not None:
+        raise scope.caught
 
 
 class _Fence:
-    """The guards of one run, as far as they know who it is that calls.
+    """The guard state of one run.
 
     Attributes:
-        caught: the first call that was forbidden.
+        caught: The error for the first forbidden call, if any.
     """
 
     def __init__(self, plan: Plan) -> None:
@@ -62,18 +62,18 @@ class _Fence:
         self._plan = plan
         self._luck: dict[str, Random] = {}
 
-    def answer(self, thing: Guarded, original: Guard, call: CallSite) -> Guard:
-        """What is called in the place of the original.
+    def answer(self, target: Guarded, original: Guard, call: CallSite) -> Guard:
+        """Return the function to call instead of `original`.
 
         Raises:
-            NondeterministicRun: nothing is.
+            NondeterministicRun: The call is forbidden.
         """
-        if self._plan.fences == "virtual" and thing.answer is not None:
-            return thing.answer(Guest(call.clock, self._luck_of(call.address)), original)
-        alternative = " (or let it be answered virtually: --fences virtual)" if thing.answer is not None else ""
+        if self._plan.fences == "virtual" and target.answer is not None:
+            return target.answer(Guest(call.clock, self._luck_of(call.address)), original)
+        alternative = " (or simulate the call with --determinism virtual)" if target.answer is not None else ""
         caught = NondeterministicRun(
             f"{self._plan.system} ({self._plan.variant})",
-            f"{thing.shown} is called at {call.site}; use {thing.instead} instead{alternative}",
+            f"{target.shown} is called at {call.site}; use {target.instead} instead{alternative}",
         )
         self.caught = self.caught or caught
         raise caught
@@ -84,32 +84,32 @@ class _Fence:
         return self._luck[address]
 
 
-# --- guards stand in the place of their originals while any thread has a fence
+# --- the originals are patched while any thread has a guarded run
 
 _fences: Final[dict[int, list[_Fence]]] = {}
-"""Those that stand, by thread, the innermost last."""
+"""The active scopes by thread, innermost last."""
 
 _replaced: Final[list[tuple[Any, str, Guard]]] = []
-"""What stood where, in the order in which it was replaced."""
+"""The patched attributes as (owner, name, original), in the order of patching."""
 
 _guards: Final[dict[Guarded, tuple[Guard, Guard]]] = {}
-"""Originals and the guards that were made for them; an original that somebody else has changed gets a new one."""
+"""The (original, guard) pairs. A new guard is created if other code has patched the original."""
 
 _changing: Final = threading.Lock()
 
 
 @contextmanager
-def _standing(fence: _Fence, modules: Iterable[ModuleType]) -> Iterator[None]:
+def _standing(scope: _Fence, modules: Iterable[ModuleType]) -> Iterator[None]:
     thread = get_ident()
     with _changing:
-        _fences.setdefault(thread, []).append(fence)
+        _fences.setdefault(thread, []).append(scope)
     try:
         with _changing:
             _replace(modules)
         yield
     finally:
         with _changing:
-            _fences[thread].remove(fence)
+            _fences[thread].remove(scope)
             if not _fences[thread]:
                 del _fences[thread]
             if not _fences:
@@ -117,12 +117,12 @@ def _standing(fence: _Fence, modules: Iterable[ModuleType]) -> Iterator[None]:
 
 
 def _replace(modules: Iterable[ModuleType]) -> None:
-    """Put guards in the place of all that is guarded, where they do not stand yet."""
+    """Install the guards that are not yet installed."""
     if not _replaced:
-        for thing in GUARDED:
-            owner, original = thing.find()
+        for target in GUARDED:
+            owner, original = target.find()
             if original is not None:
-                _put(owner, thing.attribute, original, _guard_of(thing, original))
+                _put(owner, target.attribute, original, _guard_of(target, original))
     by_identity = {id(original): guard for original, guard in _guards.values()}
     for module in modules:
         for name, value in list(vars(module).items()):
@@ -142,36 +142,36 @@ def _restore() -> None:
         setattr(owner, name, original)
 
 
-def _guard_of(thing: Guarded, original: Guard) -> Guard:
-    made = _guards.get(thing)
-    if made is None or made[0] is not original:
-        made = _guards[thing] = original, _new_guard(thing, original)
-    return made[1]
+def _guard_of(target: Guarded, original: Guard) -> Guard:
+    cached = _guards.get(target)
+    if cached is None or cached[0] is not original:
+        cached = _guards[target] = original, _new_guard(target, original)
+    return cached[1]
 
 
-def _new_guard(thing: Guarded, original: Guard) -> Guard:
+def _new_guard(target: Guarded, original: Guard) -> Guard:
     @wraps(original)
     def guard(*arguments: Any, **named: Any) -> Any:
-        standing = _fences.get(get_ident())
-        if standing and thing.offends(*arguments, **named):
+        scopes = _fences.get(get_ident())
+        if scopes and target.offends(*arguments, **named):
             call = call_of(_caller())
             if call is not None:
-                return standing[-1].answer(thing, original, call)(*arguments, **named)
+                return scopes[-1].answer(target, original, call)(*arguments, **named)
         return original(*arguments, **named)
 
     return guard
 
 
 def _caller() -> FrameType:
-    """Who called the guard."""
-    return sys._getframe(2)  # noqa: SLF001  # the only way to a frame that costs nothing
+    """Return the frame that called the guard."""
+    return sys._getframe(2)  # noqa: SLF001  # the cheapest way to get a frame
 
 
 def modules_of(factories: Iterable[Any]) -> list[ModuleType]:
-    """The modules that hold the code of these factories: of a class, those of its bases, too."""
+    """Return the modules that define these factories and, for classes, their base classes."""
     names: dict[str, None] = {}
     for factory in factories:
-        made = factory.func if isinstance(factory, partial) else factory
-        for part in made.__mro__ if isinstance(made, type) else (made,):
+        cached = factory.func if isinstance(factory, partial) else factory
+        for part in cached.__mro__ if isinstance(cached, type) else (cached,):
             names[str(getattr(part, "__module__", ""))] = None
     return [module for name in names if name != "builtins" and (module := sys.modules.get(name)) is not None]

@@ -1,4 +1,4 @@
-"""No garbage is collected during a run: when that happens, and what is called then, depends on what ran before."""
+"""Suspension of garbage collection during a run, because its timing and finalizers depend on earlier runs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from contextlib import contextmanager
 
 @contextmanager
 def collector_paused() -> Iterator[None]:
-    """Inside of the block no garbage is looked for. What hears of a collection could run at any place, a scheduler's own too."""
+    """Disable the cyclic garbage collector in the block. Its callbacks could run anywhere, even inside a scheduler."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:

@@ -1,9 +1,8 @@
-"""What nodes and clients must not reach for: its names, what to use instead, and what virtual fences answer.
+"""The functions that nodes and clients must not call, with their alternatives and their virtual replacements.
 
-A random or secret value that Python makes comes, in the end, from `random`'s hidden generator or from the operating
-system. Virtual fences answer at these two sources, from one stream for each node; functions above them (`uuid4`,
-`secrets.choice`) are let through, and end there. How `random` makes a choice of its bits may differ between versions of
-Python, and so may virtual runs.
+All random and secret values in Python come from the global generator of `random` or from the operating system. Virtual
+mode replaces these two sources with one stream per node. Functions built on them (`uuid4`, `secrets.choice`) run
+unchanged. The algorithms of `random` may differ between Python versions, so virtual runs may differ too.
 """
 
 from __future__ import annotations
@@ -29,11 +28,11 @@ from ...impl.node import SECOND, Clock
 
 @dataclass(frozen=True, slots=True)
 class Guest:
-    """Whose code is at work.
+    """The simulated clock and RNG of the calling node or client.
 
     Attributes:
-        clock: its own, as faults have it.
-        luck: the stream that answers for all dice.
+        clock: The caller's clock, including the effects of clock faults.
+        rng: The stream that replaces all sources of randomness.
     """
 
     clock: Clock
@@ -42,7 +41,7 @@ class Guest:
 
 Function: TypeAlias = Callable[..., Any]
 Answer: TypeAlias = Callable[[Guest, Function], Function]
-"""Given who calls and the original, the function that is called in its place."""
+"""Takes the caller and the original function, and returns the function to call instead."""
 
 
 def _always(*_: Any, **__: Any) -> bool:
@@ -51,16 +50,16 @@ def _always(*_: Any, **__: Any) -> bool:
 
 @dataclass(frozen=True, eq=False)
 class Guarded:
-    """One thing that is guarded.
+    """A guarded function or method.
 
     Attributes:
-        module: where it is.
-        owner: the class in it that has it; "" for a function.
-        attribute: its name there.
-        shown: what it is called in a complaint.
-        instead: what a node is to use.
-        answer: what virtual fences do; None: it is forbidden in any mode.
-        offends: which calls are meant, given their arguments.
+        module: The module that defines it.
+        owner: The class that defines it, or "" for a function.
+        attribute: Its name in the module or class.
+        shown: Its name in error messages.
+        instead: The alternative that a node should use.
+        substitute: The replacement in virtual mode, or None if it is forbidden in both modes.
+        offends: Returns whether a call with the given arguments is nondeterministic.
     """
 
     module: str
@@ -72,7 +71,7 @@ class Guarded:
     offends: Callable[..., bool] = _always
 
     def find(self) -> tuple[Any, Function | None]:
-        """What has it, and itself; None where this Python, or this process, does not have it."""
+        """Return the owner and the function. The function is None if it is unavailable or not imported."""
         owner = sys.modules.get(self.module)
         if owner is not None and self.owner:
             owner = getattr(owner, self.owner, None)
@@ -81,7 +80,7 @@ class Guarded:
 
 CLOCK: Final = "context.clock"
 TIMERS: Final = "timers"
-DICE: Final = "context.dice"
+DICE: Final = "context.rng"
 SENDING: Final = "out.send"
 STEPS: Final = "timers; a handler is one atomic step"
 
@@ -118,7 +117,7 @@ def _by_number(guest: Guest, original: Function) -> Function:
 
 
 def _date(guest: Guest, _: Function) -> Function:
-    """Nodes live in the time zone of UTC."""
+    """Return the node's date. Simulated nodes use UTC."""
     return lambda *_: time.gmtime(guest.clock.wall_ns() // SECOND)
 
 
@@ -131,7 +130,7 @@ def _formatted(guest: Guest, original: Function) -> Function:
 
 
 def _now(*arguments: Any) -> bool:
-    """A date is asked for, and not of which time: it is that of now."""
+    """Return whether a date function is called without a time, so that it reads the clock."""
     return not arguments or arguments[0] is None
 
 
@@ -159,7 +158,7 @@ def _clocks() -> Iterator[Guarded]:
         yield Guarded("time", "", name, f"time.{name}", CLOCK, answer, offends)
 
 
-# --- dice
+# --- randomness
 
 
 def _rng(name: str) -> Answer:
@@ -179,7 +178,7 @@ def _has_no_seed(_: Random, a: Any = None, *__: Any, **___: Any) -> bool:
 
 
 def _through(_: Guest, original: Function) -> Function:
-    """What it draws is guarded itself."""
+    """Return the original, whose source of randomness is already guarded."""
     return original
 
 
@@ -192,14 +191,14 @@ def _dicing() -> Iterator[Guarded]:
         if name[0].islower() and name != "compare_digest":
             yield Guarded("secrets", "", name, f"secrets.{name}", DICE, _through)
     yield Guarded("uuid", "", "uuid4", "uuid.uuid4", DICE, _through)
-    for name in ("uuid1", "uuid6", "uuid7"):  # they keep the last time in their module
+    for name in ("uuid1", "uuid6", "uuid7"):  # they keep the last timestamp in module state
         yield Guarded("uuid", "", name, f"uuid.{name}", DICE)
     yield Guarded("random", "", "_urandom", "random.SystemRandom", DICE, _bytes)
     for name in ("urandom", "getrandom"):
         yield Guarded("os", "", name, f"os.{name}", DICE, _bytes)
 
 
-# --- the rest of the machine
+# --- threads, processes and sockets
 
 FORBIDDEN: Final[tuple[tuple[str, str, str, str, str], ...]] = (
     ("time", "", "sleep", "time.sleep", TIMERS),
@@ -212,9 +211,9 @@ FORBIDDEN: Final[tuple[tuple[str, str, str, str, str], ...]] = (
     ("socket", "socket", "__init__", "socket.socket", SENDING),
     *(("socket", "", name, f"socket.{name}", SENDING) for name in ("getaddrinfo", "gethostbyname", "gethostname")),
 )
-"""Forbidden in any mode: module, class, attribute, what it is called, and what to use instead."""
+"""Calls forbidden in both modes: module, class, attribute, display name and alternative."""
 
-GUARDED: Final[tuple[Guarded, ...]] = (*_clocks(), *_dicing(), *(Guarded(*told) for told in FORBIDDEN))
+GUARDED: Final[tuple[Guarded, ...]] = (*_clocks(), *_dicing(), *(Guarded(*fields) for fields in FORBIDDEN))
 
 IMPORTED: Final = (_thread, multiprocessing.process, os, random, secrets, socket, subprocess, threading, time, uuid)
-"""What a node may import at any time is guarded from the start; asyncio, which is heavy, only if somebody has it."""
+"""Modules imported here so that they are guarded from the start. asyncio is guarded only if already loaded."""

@@ -1,4 +1,4 @@
-"""Who is at work when something guarded is called, and where in its code: read from the frames of the call."""
+"""Stack inspection that attributes a guarded call to a node or client and to a line of its code."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ LIBRARY: Final = sysconfig.get_paths()["stdlib"]
 
 @dataclass(frozen=True, slots=True)
 class CallSite:
-    """A call from the code of a participant.
+    """A call made by a node or client.
 
     Attributes:
-        address, clock: whose code it is.
-        site: `file:line` of that code.
+        address, clock: The caller's address and clock.
+        site: The location of the call, as `file:line`.
     """
 
     address: str
@@ -29,11 +29,11 @@ class CallSite:
 
 
 def call_of(frame: FrameType) -> CallSite | None:
-    """The call that came from this frame; None when no participant is to blame.
+    """Return the call site for `frame`, or None if the call did not come from a node or client.
 
-    The innermost frame of the harness decides: where a life calls a handler, or a factory is called, everything further in
-    is the participant's code. Anywhere else it is our own, or that of a checker. A module that is imported for the first
-    time, and a log record that asks for its time, change nothing in the system.
+    The innermost harness frame decides. If it calls a handler or factory, all frames inside it belong to the node or
+    client; otherwise they belong to the harness or a checker. Calls made by a first import or by `logging` are ignored,
+    because they do not affect the system.
     """
     if _module_of(frame).startswith("logging"):
         return None
@@ -56,16 +56,16 @@ def _module_of(frame: FrameType) -> str:
 
 
 def _call(frame: FrameType, site: str) -> CallSite | None:
-    """By whom it is, if the frame of the harness calls code of a participant."""
-    for name in ("self", "life"):
-        who: Any = frame.f_locals.get(name)
-        if hasattr(who, "address") and hasattr(who, "clock"):  # a life or a machine
-            return CallSite(who.address, who.clock, site)
+    """Return the call site if this harness frame is calling into a node or client."""
+    for name in ("self", "life", "incarnation"):
+        owner: Any = frame.f_locals.get(name)
+        if hasattr(owner, "address") and hasattr(owner, "clock"):  # an incarnation or a machine
+            return CallSite(owner.address, owner.clock, site)
     return None
 
 
 def _distance(frame: FrameType) -> int:
-    """How far its code is from that of a node: 0: its own, 1: an installed package, 2: Python's library, 3: fences."""
+    """Rank a frame as a call site: 0 for user code, 1 for a package, 2 for the standard library, 3 for the guards."""
     filename = frame.f_code.co_filename
     if _module_of(frame).startswith(FENCES):
         return 3

@@ -1,1 +1,1 @@
-"""How a failing plan becomes small."""
+"""Shrinking of failing plans."""

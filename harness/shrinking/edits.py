@@ -1,4 +1,4 @@
-"""Changes to a whole plan that keep its parts consistent with each other."""
+"""Plan transformations that keep operations, faults and node names consistent."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from ..plan import Fault, Occurrence, Phases, Plan
 
 T = TypeVar("T")
 Rename = Callable[[str], str | None]
-"""What a node is called from now on; None: it is gone. Other names (a client, the leader, "*") stay as they are."""
+"""Maps a node to its new name, or to None if it is removed. Other names (clients, "leader", "*") are unchanged."""
 
 
 UNITS_NS: Final = (SECOND, 100 * MS, 10 * MS, MS)
 
 
 def with_operations(plan: Plan, **changes: Callable[[Any], Any]) -> Plan:
-    """The plan with these fields of each operation mapped."""
+    """Return the plan with each function in `changes` applied to that field of every operation."""
 
     def changed(operation: Any) -> Any:
         return replace(operation, **{name: change(getattr(operation, name)) for name, change in changes.items()})
@@ -28,27 +28,29 @@ def with_operations(plan: Plan, **changes: Callable[[Any], Any]) -> Plan:
 
 
 def with_faults(plan: Plan, faults: Iterable[Fault]) -> Plan:
-    """The plan with these faults instead; whoever would have joined by one that is gone is not mentioned any more."""
-    kept = tuple(faults)
-    gone = {fault.joins for fault in plan.faults} - {fault.joins for fault in kept}
+    """Return the plan with new faults, without references to nodes whose joining fault was removed."""
+    remaining = tuple(faults)
+    gone = {fault.joins for fault in plan.faults} - {fault.joins for fault in remaining}
     if not gone:
-        return replace(plan, faults=kept)
+        return replace(plan, faults=remaining)
 
     def present(name: str) -> str | None:
         return None if name in gone else name
 
     return replace(
         with_operations(plan, node=lambda node: present(node) or ""),
-        faults=tuple(hit for fault in kept if (hit := among(fault, present)) is not None),
+        faults=tuple(renamed for fault in remaining if (renamed := among(fault, present)) is not None),
         forsaken=tuple(node for node in plan.forsaken if node not in gone),
         deliveries={
-            name: fate for name, fate in plan.deliveries.items() if not gone.intersection(name.split("#")[0].split(">"))
+            name: delivery
+            for name, delivery in plan.deliveries.items()
+            if not gone.intersection(name.split("#")[0].split(">"))
         },
     )
 
 
 def without_kinds(plan: Plan, kinds: frozenset[str]) -> Plan:
-    """The plan without these kinds of fault, also where a link has them all along."""
+    """Return the plan without these fault kinds, including the permanent loss and duplication of links."""
     parts = {part: 0.0 for part, kind in (("loss", "loss"), ("duplicate", "duplication")) if kind in kinds}
     return replace(
         plan,
@@ -58,12 +60,12 @@ def without_kinds(plan: Plan, kinds: frozenset[str]) -> Plan:
 
 
 def with_fault(plan: Plan, at: int, *faults: Fault) -> Plan:
-    """The plan with these in the place of one fault; nothing instead leaves it out."""
+    """Return the plan with the fault at index `at` replaced by zero or more faults."""
     return with_faults(plan, (*plan.faults[:at], *faults, *plan.faults[at + 1 :]))
 
 
 def among(fault: Fault, rename: Rename) -> Fault | None:
-    """The fault, hitting only nodes that are there; None where it hits nobody any more."""
+    """Return the fault with its nodes renamed or removed, or None if it no longer affects any node."""
     nodes = _renamed(fault.nodes, rename)
     sides = tuple(side for side in (_renamed(side, rename) for side in fault.sides) if side)
     cut = tuple(new for link in fault.cut if (new := renamed_link(link, rename)) is not None)
@@ -79,7 +81,7 @@ def among(fault: Fault, rename: Rename) -> Fault | None:
 
 
 def renamed_link(link: str, rename: Rename) -> str | None:
-    """n1>n2 in new names; None where one of the two is gone."""
+    """Return a link such as "n1>n2" with its ends renamed, or None if either is removed."""
     ends = [rename(name) for name in link.split(">")]
     return None if None in ends else ">".join(map(str, ends))
 
@@ -89,12 +91,12 @@ def _renamed(names: Iterable[str], rename: Rename) -> tuple[str, ...]:
 
 
 def moved(plan: Plan, move: Callable[[int], int]) -> Plan:
-    """The plan with every point in time mapped; how long a fault lasts follows from where it began and ended."""
-    told = plan.phases
+    """Return the plan with `move` applied to every time. Fault durations follow from their new start and end."""
+    phases = plan.phases
     return replace(
         with_operations(plan, at_ns=move),
         faults=tuple(_fault_moved(fault, move) for fault in plan.faults),
-        phases=Phases(move(told.heal_ns), move(told.quiet_ns), move(told.final_ns), max(1, move(told.end_ns))),
+        phases=Phases(move(phases.heal_ns), move(phases.quiet_ns), move(phases.final_ns), max(1, move(phases.end_ns))),
     )
 
 
@@ -108,39 +110,41 @@ def _fault_moved(fault: Fault, move: Callable[[int], int]) -> Fault:
 
 
 def prolonged(plan: Plan, until_ns: int) -> Plan:
-    """The plan with its final phase so much later that it ends at that time."""
-    told, more_ns = plan.phases, until_ns - plan.phases.end_ns
-    return moved(plan, lambda at_ns: at_ns + more_ns if at_ns >= told.final_ns > told.heal_ns else at_ns)
+    """Return the plan with its final phase postponed so that it ends at `until_ns`."""
+    phases, more_ns = plan.phases, until_ns - plan.phases.end_ns
+    return moved(plan, lambda at_ns: at_ns + more_ns if at_ns >= phases.final_ns > phases.heal_ns else at_ns)
 
 
 def ended(plan: Plan, end_ns: int) -> Plan:
-    """The plan without all that begins at that time or later."""
+    """Return the plan without anything that starts at or after `end_ns`."""
     end_ns = max(1, end_ns)
-    told = plan.phases
+    phases = plan.phases
     return with_faults(
         replace(
             plan,
             operations=tuple(operation for operation in plan.operations if operation.at_ns < end_ns),
-            phases=Phases(*(min(at, end_ns) for at in (told.heal_ns, told.quiet_ns, told.final_ns, told.end_ns))),
+            phases=Phases(
+                *(min(at, end_ns) for at in (phases.heal_ns, phases.quiet_ns, phases.final_ns, phases.end_ns))
+            ),
         ),
         (fault for fault in plan.faults if (fault.at_ns or 0) < end_ns),
     )
 
 
 def without_nodes(plan: Plan, gone: Iterable[str]) -> Plan:
-    """The plan without these nodes; the others close ranks, and operations go to whoever is left."""
+    """Return the plan without these nodes. The rest are renumbered and take over their operations."""
     lost = set(gone)
     left = [node for node in plan.node_ids if node not in lost]
     names = dict(zip(left, plan.node_ids, strict=False))
     lost_in_order = [node for node in plan.node_ids if node in lost]
-    heirs = {node: plan.node_ids[at % len(left)] for at, node in enumerate(lost_in_order)} | names
+    replacements = {node: plan.node_ids[at % len(left)] for at, node in enumerate(lost_in_order)} | names
 
     def rename(name: str) -> str | None:
         return None if name in lost else names.get(name, name)
 
-    faults = [hit for fault in plan.faults if (hit := among(fault, rename)) is not None]
+    faults = [renamed for fault in plan.faults if (renamed := among(fault, rename)) is not None]
     return replace(
-        with_faults(with_operations(plan, node=lambda node: heirs.get(node, node)), faults),
+        with_faults(with_operations(plan, node=lambda node: replacements.get(node, node)), faults),
         nodes=len(left),
         forsaken=_renamed(plan.forsaken, rename),
         links=_by_new_name(plan.links, lambda link: renamed_link(link, rename)),

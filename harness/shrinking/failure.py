@@ -1,7 +1,7 @@
-"""What is being shrunk, what a smaller plan has to keep, and how a pass speaks with the search.
+"""The failure being shrunk, the constraints on smaller plans, and the interface of shrinking passes.
 
-A cluster that never had time to recover has not failed to, and one node is no cluster: a smaller plan that takes away what a
-claim rests on shows no failure.
+A smaller plan must preserve the preconditions of the claim. For example, a cluster that had no time to recover does not
+violate a liveness claim.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from ..simulator.run import Run
 
 @dataclass(frozen=True, kw_only=True)
 class Basis:
-    """What a plan has to keep while it becomes smaller.
+    """The preconditions that a plan must keep during shrinking.
 
     Attributes:
-        sizes: how many nodes there may be; none: as many as there are left.
-        recovery_ns: how long it has to be from the heal to the quiet, and from there to the final phase.
-        reads_all: whether each node has to be read in the final phase, but for those that are dead for ever.
+        sizes: The allowed cluster sizes. Empty means any size.
+        recovery_ns: The minimum times from the heal to the quiet phase, and from there to the final phase.
+        reads_all: Whether the final phase must read every node that has not crashed permanently.
     """
 
     sizes: frozenset[int] = frozenset()
@@ -30,7 +30,7 @@ class Basis:
     reads_all: bool = False
 
     def allows(self, plan: Plan) -> bool:
-        """Whether it is all there."""
+        """Return whether `plan` meets all preconditions."""
         return (
             (not self.sizes or plan.nodes in self.sizes)
             and all(had_ns >= least_ns for had_ns, least_ns in zip(recovery_ns(plan), self.recovery_ns, strict=True))
@@ -39,35 +39,35 @@ class Basis:
 
 
 NONE: Final = Basis()
-"""It may lose anything."""
+"""No preconditions."""
 
 
 def sizes_kept(sizes: tuple[int, ...], plan: Plan) -> frozenset[int]:
-    """The sizes that a system declares; one node is for those that began with one."""
+    """Return the sizes that shrinking may use: the plan's own, and the system's sizes above one."""
     return frozenset({plan.nodes, *(size for size in sizes if size > 1)})
 
 
 def recovery_ns(plan: Plan) -> tuple[int, int]:
-    """From the heal to the quiet, and from there to the final phase."""
-    told = plan.phases
-    return told.quiet_ns - told.heal_ns, told.final_ns - told.quiet_ns
+    """Return the times from the heal to the quiet phase, and from there to the final phase."""
+    phases = plan.phases
+    return phases.quiet_ns - phases.heal_ns, phases.final_ns - phases.quiet_ns
 
 
 def reads_all(plan: Plan) -> bool:
-    """Whether each node is asked for something in the final phase."""
-    asked = {operation.node for operation in plan.operations if operation.at_ns >= plan.phases.final_ns}
-    return asked >= set(plan.node_ids) - set(plan.forsaken)
+    """Return whether the final phase has an operation for every surviving node."""
+    targets = {operation.node for operation in plan.operations if operation.at_ns >= plan.phases.final_ns}
+    return targets >= set(plan.node_ids) - set(plan.forsaken)
 
 
 @dataclass(frozen=True)
 class Failure:
-    """A run that fails in the way that is being shrunk.
+    """A run that shows the failure being shrunk.
 
     Attributes:
-        run: what was run.
-        at_ns: when all that shows it had happened; the run need not go on after it.
-        retrace: makes the same run with a full trace; None where nobody can.
-        basis: what a smaller plan has to keep.
+        run: The failing run.
+        at_ns: The time by which the anomaly is complete. The rest of the run is not needed.
+        retrace: Repeats the run with a full trace, or None if that is not possible.
+        basis: The preconditions that a smaller plan must keep.
     """
 
     run: Run
@@ -77,12 +77,11 @@ class Failure:
 
     @property
     def plan(self) -> Plan:
-        """What was run."""
         return self.run.plan
 
 
 def shown_at(verdict: Refuted, run: Run) -> int:
-    """When all that the anomaly shows had happened."""
+    """Return the time of the last event in the anomaly."""
     times = [note.time for note in verdict.anomaly.facts]
     times += [at for op in verdict.anomaly.operations for at in (op.invoked_ns, op.completed_ns) if at is not None]
     return max(times, default=run.ended_ns)
@@ -93,7 +92,7 @@ Simplify: TypeAlias = Callable[[Failure], Proposals]
 
 
 def greedily(plan: Plan, simpler: Callable[[Plan], Iterable[Plan]]) -> Generator[Plan, bool, Plan]:
-    """Go on from the first simpler plan that fails, until none does; the last one is left."""
+    """Repeatedly move to the first simpler plan that still fails, and return the last one."""
     while True:
         for candidate in simpler(plan):
             if (yield candidate):

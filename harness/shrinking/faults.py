@@ -1,4 +1,4 @@
-"""Fewer and simpler faults, which may wait for an event instead of a time."""
+"""Shrinking passes that remove and simplify faults, and convert between timed and event-triggered faults."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, greedily
 
 ONE_OF: Final = {"crash-loop": "crash"}
-"""By kind: the kind of which it is a series."""
+"""Maps a repeating fault kind to the kind of a single repetition."""
 
 
 def fewer_faults(failure: Failure) -> Proposals:
-    """Leave faults out."""
+    """Remove faults by delta debugging."""
     yield from ddmin(failure.plan.faults, lambda faults: with_faults(failure.plan, faults))
 
 
 def merged_faults(failure: Failure) -> Proposals:
-    """Let one fault do what two of its kind did: hit whom both hit, at the time of either, until both are over."""
+    """Merge two faults of one kind into one that affects the nodes of both, at either time or spanning both."""
     yield from greedily(failure.plan, _with_two_in_one)
 
 
 def simpler_faults(failure: Failure) -> Proposals:
-    """Each fault for itself: without what its kind does not read, never undone, both ways, dropping, hitting one node."""
+    """Simplify each fault: clear unused fields, never undo it, make it symmetric, drop messages, affect one node."""
     plan = failure.plan
     for at in range(len(plan.faults)):
         plan = yield from greedily(plan, partial(_with_a_simpler_one, at=at))
@@ -58,14 +58,14 @@ def _two_in_one(one: Fault, other: Fault) -> Iterator[Fault]:
 
 
 def _until(earlier: Fault, later: Fault) -> int | None:
-    """How long the earlier one lasts if it ends with the later one."""
+    """Return the duration of `earlier` if it is extended to the end of `later`."""
     if later.undo_after_ns is None or earlier.at_ns is None or later.at_ns is None:
         return None
     return later.at_ns + later.undo_after_ns - earlier.at_ns
 
 
 def _with_a_simpler_one(plan: Plan, at: int) -> Iterator[Plan]:
-    """One thing about this fault is simpler; each step makes it simpler for good, so that there is an end to them."""
+    """Yield plans with one aspect of this fault simplified. No step can be reversed, so the process terminates."""
     fault = plan.faults[at]
     for change in _simplifications(fault, plan.node_ids):
         simpler = replace(fault, **change)
@@ -110,7 +110,7 @@ def _fewer_hit(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str, Any]]
 
 
 def _smaller_sides(sides: tuple[tuple[str, ...], ...]) -> Iterator[tuple[tuple[str, ...], ...]]:
-    """Without one of the sides, who then are on the side of whoever is named nowhere; or without one name."""
+    """Yield the sides with one side removed (its nodes join the unnamed ones), or with one name removed."""
     for at in reversed(range(len(sides))):
         if len(sides) > 1:
             yield sides[:at] + sides[at + 1 :]
@@ -121,7 +121,7 @@ def _smaller_sides(sides: tuple[tuple[str, ...], ...]) -> Iterator[tuple[tuple[s
 
 
 def _rounder(fault: Fault) -> Iterator[dict[str, Any]]:
-    """Numbers of the kind: certain, or of one digit; once; a round duration."""
+    """Yield simpler numbers: a rate of 1 or with one decimal, a smaller count, rounder durations."""
     if fault.rate not in (0.0, 1.0):
         yield {"rate": 1.0}
         yield {"rate": round(fault.rate, 1) or fault.rate}
@@ -134,17 +134,17 @@ def _rounder(fault: Fault) -> Iterator[dict[str, Any]]:
         yield from ({"undo_after_ns": round(fault.undo_after_ns / unit_ns) * unit_ns} for unit_ns in UNITS_NS)
 
 
-# --- faults that wait for an event instead of a time, and the other way round
+# --- conversion between timed and event-triggered faults
 #
-# A fault at a time misses its moment as soon as something before it is left out; a fault at the third vote of n2 does not.
-# Neither is simpler: these are detours, taken for what the passes can leave out afterwards.
+# A timed fault misses its moment once an earlier event is removed, but a fault at the third vote of n2 does not.
+# Neither form is simpler. Converting is useful because other passes may then remove more.
 
 SHORTLY: Final = 6
-"""So many notes before a fault began may have been what it waited for."""
+"""The number of notes before a fault's start that are considered as its trigger."""
 
 
 def at_events(failure: Failure) -> Proposals:
-    """Each fault at a time waits for what a node that it hits had noted shortly before it began, or what any node had."""
+    """Trigger each timed fault by a note recorded shortly before it, on an affected node or else on any node."""
     plan = failure.plan
     notes = [note for note in failure.run.evidence.trace if note.node in plan.node_ids and note.kind not in LIFECYCLE]
     for at, fault in enumerate(plan.faults):
@@ -157,7 +157,7 @@ def at_events(failure: Failure) -> Proposals:
 
 
 def earlier_events(failure: Failure) -> Proposals:
-    """A fault waits for the first time of its event, or for half as many, or one less."""
+    """Trigger each fault at an earlier occurrence of its event: the first, k/2 or k-1."""
     plan = failure.plan
     for at in range(len(plan.faults)):
         plan = yield from greedily(plan, partial(_with_smaller_k, at=at))
@@ -171,7 +171,7 @@ def _with_smaller_k(plan: Plan, at: int) -> Iterator[Plan]:
 
 
 def at_times(failure: Failure) -> Proposals:
-    """All faults, or one, begin at the time at which what they waited for happened."""
+    """Convert all event-triggered faults, or one at a time, to timed faults at their observed start times."""
     plan = failure.plan
     begun: dict[str, list[Event]] = defaultdict(list)
     for event in failure.run.evidence.history.nemesis():
@@ -198,7 +198,7 @@ def _all_or_one(plan: Plan, instead: Mapping[int, Fault]) -> Iterator[Plan]:
 
 
 def _before(fault: Fault, notes: list[Note], plan: Plan) -> Iterator[Occurrence]:
-    """What happened shortly before the fault began, where it hits and anywhere; of that the rarest."""
+    """Yield the rarest event shortly before the fault, first on the affected nodes and then on all nodes."""
     at_ns = fault.at_ns or 0
     times: Counter[tuple[str, str]] = Counter()
     happened = []
@@ -217,6 +217,6 @@ def _before(fault: Fault, notes: list[Note], plan: Plan) -> Iterator[Occurrence]
 
 
 def _nodes(event: Event) -> tuple[str, ...]:
-    """Whom the fault hit that the history tells of."""
+    """Return the nodes affected by a nemesis event."""
     value = event.value
     return tuple(str(name) for name in value) if isinstance(value, tuple) else ()

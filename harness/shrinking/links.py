@@ -1,8 +1,8 @@
-"""Calmer links, disks and clocks; and what befell each message, in place of the luck and the faults that brought it about.
+"""Shrinking passes that simplify links, disks and clocks, and replace network faults with per-message overrides.
 
-A delicate failure needs one message to be late, and a plan says that with loss, delays and partitions that hit a hundred
-others. From a full trace each message gets its own fate (`Plan.deliveries`), all links are calm, and the faults of the
-network have nothing left to do; then most fates can be left out. Each that stays counts as a fault.
+A failure may need just one late message, while its plan has loss, delays and partitions that affect a hundred others.
+With a full trace, each lost or late message gets an override (`Plan.deliveries`) and all links get a constant delay.
+The network faults and most overrides can then be removed. Each remaining override counts as a fault.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ from .edits import UNITS_NS
 from .failure import Failure, Proposals
 
 FATES_MAX: Final = 40
-"""Of more than these there will be too many at the end, too."""
+"""The maximum number of overrides to start from. With more, too many would remain after shrinking."""
 
 LATE: Final = (50, 10, 4, 2, 1)
-"""A message is late when it took so many median delays: first few messages are, then more."""
+"""Thresholds for a late message, in multiples of the median delay. The first ones select the fewest messages."""
 
 CALM: Final = Link(delay=Delay(shape="constant", min_ns=MS, max_ns=MS), fifo=True)
 
 
 def calmer_world(failure: Failure) -> Proposals:
-    """A constant delay, messages in order, none lost or repeated; ordinary disks and clocks: at once, or part by part."""
+    """Use reliable FIFO links with constant delay and default disks and clocks, all at once or one at a time."""
     plan = failure.plan
     if (yield replace(plan, links={"*": CALM}, disks={}, clocks={}, deliveries={})):
         return
@@ -43,29 +43,29 @@ def calmer_world(failure: Failure) -> Proposals:
         "links": {"*": plan.links.get("*", CALM)},
     }
     for part, value in ordinary.items():
-        if (yield (calmer := replace(plan, **{part: value}))):
-            plan = calmer
+        if (yield (simpler := replace(plan, **{part: value}))):
+            plan = simpler
     for part in Link.__struct_fields__:
         links = {name: replace(link, **{part: getattr(CALM, part)}) for name, link in plan.links.items()}
-        if (yield (calmer := replace(plan, links=links))):
-            plan = calmer
+        if (yield (simpler := replace(plan, links=links))):
+            plan = simpler
 
 
 def fewer_deliveries(failure: Failure) -> Proposals:
-    """Let messages fare as their link says."""
+    """Remove delivery overrides by delta debugging."""
     plan = failure.plan
-    yield from ddmin(tuple(plan.deliveries.items()), lambda kept: replace(plan, deliveries=dict(kept)))
+    yield from ddmin(tuple(plan.deliveries.items()), lambda remaining: replace(plan, deliveries=dict(remaining)))
 
 
 @dataclass
 class Fate:
-    """What became of one message.
+    """The observed outcome of sending one message.
 
     Attributes:
-        name: as in `Plan.deliveries`.
-        sent_ns: when it was sent.
-        delays: after which times it arrived, each copy.
-        why: what lost it, or "".
+        name: The message's key in `Plan.deliveries`.
+        sent_ns: The time at which it was sent.
+        delays: The delay of each delivered copy.
+        why: The reason why it was dropped, or "".
     """
 
     name: str
@@ -75,18 +75,18 @@ class Fate:
 
 
 def fixed_fates(failure: Failure) -> Proposals:
-    """Messages that were lost or late, and no others, are so whatever acts on the links: first those that no cut hit."""
+    """Add overrides for the lost and late messages: first those that no partition dropped, then all."""
     if failure.retrace is None or failure.plan.deliveries:
         return
     plan = failure.plan
-    fates = fates_of(failure.retrace().evidence.trace)
-    delays = [fate.delays[0] for fate in fates if fate.delays]
+    outcomes = fates_of(failure.retrace().evidence.trace)
+    delays = [outcome.delays[0] for outcome in outcomes if outcome.delays]
     if not delays:
         return
     usual_ns = median_low(delays)
     cuts = {fault.fault for fault in plan.faults if fault.sides or fault.cut}
     links = {"*": Link(delay=Delay(shape="constant", min_ns=usual_ns, max_ns=usual_ns))}
-    for chosen in ([fate for fate in fates if fate.why not in cuts], fates):
+    for chosen in ([outcome for outcome in outcomes if outcome.why not in cuts], outcomes):
         for late, which in product(LATE, (0, -1)):
             deliveries = _overrides(chosen, late * usual_ns, which)
             if len(deliveries) <= FATES_MAX and (yield replace(plan, links=links, deliveries=deliveries)):
@@ -94,35 +94,35 @@ def fixed_fates(failure: Failure) -> Proposals:
 
 
 def fates_of(trace: Trace) -> list[Fate]:
-    """What became of each message, in the order of sending; nothing of those that are still under way."""
-    fates: dict[Any, Fate] = {}
+    """Return the outcome of each message in the order of sending, except for messages still in flight."""
+    outcomes: dict[Any, Fate] = {}
     sent: Counter[str] = Counter()
     for note in trace:
         if note.kind == "send":
             link = f"{note.node}>{note.fact('to')}"
             sent[link] += 1
-            fates[note.fact("message_id")] = Fate(f"{link}#{sent[link]}", note.time)
+            outcomes[note.fact("message_id")] = Fate(f"{link}#{sent[link]}", note.time)
         elif note.kind == "deliver":
-            fate = fates[note.fact("message_id")]
-            fate.delays.append(note.time - fate.sent_ns)
+            outcome = outcomes[note.fact("message_id")]
+            outcome.delays.append(note.time - outcome.sent_ns)
         elif note.kind == "drop" and note.fact("why") != "its receiver is dead":
-            fates[note.fact("message_id")].why = str(note.fact("why"))
-    return [fate for fate in fates.values() if fate.delays or fate.why]
+            outcomes[note.fact("message_id")].why = str(note.fact("why"))
+    return [outcome for outcome in outcomes.values() if outcome.delays or outcome.why]
 
 
-def _overrides(fates: Sequence[Fate], late_ns: int, which: int) -> dict[str, Delivery]:
-    """By message; of several copies only one arrives, the first or the last."""
-    found = {}
-    for fate in fates:
-        if not fate.delays:
-            found[fate.name] = Delivery(None)
-        elif fate.delays[which] >= late_ns:
-            found[fate.name] = Delivery(fate.delays[which])
-    return found
+def _overrides(outcomes: Sequence[Fate], late_ns: int, which: int) -> dict[str, Delivery]:
+    """Return overrides for lost and late messages. Only one copy is delivered: the one at index `which`."""
+    overrides = {}
+    for outcome in outcomes:
+        if not outcome.delays:
+            overrides[outcome.name] = Delivery(None)
+        elif outcome.delays[which] >= late_ns:
+            overrides[outcome.name] = Delivery(outcome.delays[which])
+    return overrides
 
 
 def rounder_fates(failure: Failure) -> Proposals:
-    """Messages are late by whole seconds, or tenths, or hundredths, or milliseconds, all or each for itself."""
+    """Round the delays of overrides up to 1 s, 100 ms, 10 ms or 1 ms, all together or one at a time."""
     plan = failure.plan
     all_then_each = [list(plan.deliveries), *([name] for name in plan.deliveries)]
     for names, unit_ns in product(all_then_each, UNITS_NS):
@@ -131,7 +131,7 @@ def rounder_fates(failure: Failure) -> Proposals:
             return
 
 
-def _rounded(fate: Delivery, unit_ns: int) -> Delivery:
-    if fate.delay_ns is None:
-        return fate
-    return replace(fate, delay_ns=-(-fate.delay_ns // unit_ns) * unit_ns)
+def _rounded(outcome: Delivery, unit_ns: int) -> Delivery:
+    if outcome.delay_ns is None:
+        return outcome
+    return replace(outcome, delay_ns=-(-outcome.delay_ns // unit_ns) * unit_ns)

@@ -1,11 +1,11 @@
-"""Makes the plan of a failure minimal: the fewest operations and faults, the simplest ones, the roundest numbers.
+"""The shrinker: a greedy search for a failing plan with fewer and simpler operations and faults.
 
-A step is taken only if the smaller plan fails in the same way. What is tried are small passes, each a generator: it yields a
-candidate, is sent whether that one fails in the same way, and goes on from there. It makes no run itself. All that a pass
-proposes is simpler than what it was given.
+A candidate is accepted only if it fails in the same way. Candidates come from passes. A pass is a generator that yields
+a simpler plan and is sent whether that plan failed; it never runs a plan itself.
 
-A detour is a pass that may propose what is not simpler. Where one of its plans fails, the passes go on from there, and the
-search keeps what they find only if it is smaller than what it had.
+A detour is a pass whose candidates need not be simpler, which lets the search leave a local minimum. If such a
+candidate fails, the ordinary passes continue from it, and their result is accepted only if it is smaller than the plan
+before the detour.
 """
 
 from __future__ import annotations
@@ -40,14 +40,14 @@ from .smaller import (
 REPLAYS_MAX: Final = 3_000
 DETOUR_REPLAYS_MAX: Final = 800
 DEAD_ENDS_MAX: Final = 3
-"""A detour is given up after so many replays, or so many ways that led to nothing smaller."""
+"""The number of failing candidates that may lead to nothing smaller before a detour is abandoned."""
 
 Reproduce: TypeAlias = Callable[[Plan], Failure | None]
-"""Runs a plan and judges it: the failure, if the same claim fails with the same kind of anomaly."""
+"""Runs and checks a plan. Returns the failure if the same claim fails with the same kind of anomaly."""
 
 
 class Strategy(NamedTuple):
-    """Passes, followed again and again until none of them helps; then detours, from the first again when one has helped."""
+    """Passes that repeat until none makes progress, and detours that are tried in order after that."""
 
     passes: tuple[Simplify, ...]
     detours: tuple[Simplify, ...]
@@ -71,15 +71,15 @@ STRATEGIES: Final = (
     Strategy(FEWER, (smaller_with_luck,)),
     Strategy(FEWER + SIMPLER, (smaller_with_luck, fixed_fates, other_luck, at_times)),
 )
-"""What makes runs short comes first. A plan of simple parts depends more on the moment: so parts are left out before."""
+"""The default strategies. Removal comes first: it shortens replays, and simplified plans depend more on timing."""
 
 FRUGAL: Final = (Strategy((as_begun, *FEWER), ()), Strategy(FEWER + SIMPLER, ()))
-"""For replays that are dear: detours take most of them."""
+"""Strategies for expensive replays. They omit the detours, which use most of the replays."""
 
 
 @dataclass(frozen=True)
 class Shrunk:
-    """The smallest plan that was found, its run, and how many replays it took."""
+    """The smallest plan found, its run, and the number of replays used."""
 
     plan: Plan
     run: Run
@@ -95,13 +95,13 @@ def shrink(
     is_spent: Callable[[], bool] = lambda: False,
     strategies: Sequence[Strategy] = (),
 ) -> Shrunk:
-    """The smallest plan that fails in the same way, found within a budget of replays; two more confirm it.
+    """Return the smallest plan found that fails in the same way, using `replays_max` replays and two to confirm it.
 
-    The search ends at `until`, too, in seconds since 1970: processes and machines agree about that clock alone.
-    And it ends when a budget of the caller's `is_spent`, such as one of process starts.
+    The search also stops at `until`, a Unix time (the only clock that processes and machines share), or when `is_spent`
+    reports that a limit of the caller is reached, such as a number of process starts.
 
     Raises:
-        NondeterministicRun: the minimal plan gave two different runs.
+        NondeterministicRun: Two replays of the smallest plan differ.
     """
     search = _Search(failure, reproduce, replays_max, lambda: is_spent() or (until is not None and time.time() > until))
     for strategy in strategies or STRATEGIES:
@@ -113,13 +113,13 @@ def shrink(
 
 
 def weight(plan: Plan) -> int:
-    """How much there is to read in a plan: its size, a fault for two operations."""
+    """Return the size of a plan, counting each fault as two operations."""
     operations, faults = plan.size
     return operations + 2 * faults
 
 
 def severity(run: Run) -> int:
-    """How many of the nodes that a run began with were down at once: 0 none, 1 a minority at most, 2 more."""
+    """Return 0 if no initial node crashed, 1 if at most a minority was down at once, and 2 otherwise."""
     nodes, down, most = run.evidence.trace.nodes, set[str](), 0
     for note in run.evidence.trace.of_kind(*LIFECYCLE):
         if note.node in nodes:
@@ -129,7 +129,7 @@ def severity(run: Run) -> int:
 
 
 def _confirmed(plan: Plan, reproduce: Reproduce) -> Run:
-    """The run of that plan, after two replays that agree."""
+    """Replay the plan twice, check that the runs are identical, and return the first."""
     first, second = reproduce(plan), reproduce(plan)
     if first is None or second is None or first.run.digest != second.run.digest:
         raise NondeterministicRun(plan.system, "two replays of its minimal failure differ")
@@ -137,7 +137,7 @@ def _confirmed(plan: Plan, reproduce: Reproduce) -> Run:
 
 
 class _Search:
-    """The smallest failure so far, and the replays that are left."""
+    """The state of the search: the smallest failure so far and the remaining replays."""
 
     def __init__(self, failure: Failure, reproduce: Reproduce, replays_max: int, must_end: Callable[[], bool]) -> None:
         self.failure, self.replays, self._must_end = failure, 0, must_end
@@ -151,7 +151,7 @@ class _Search:
         return self.replays >= self._replays_max or self._must_end()
 
     def settle(self, strategy: Strategy) -> None:
-        """Follow the passes until none of them helps."""
+        """Repeat the passes until none makes progress."""
         before = None
         while before != self.failure.plan and not self.is_spent:
             before = self.failure.plan
@@ -160,11 +160,11 @@ class _Search:
                     pass
 
     def detour(self, strategy: Strategy) -> bool:
-        """Whether a detour has led to a smaller failure; of nothing there is none."""
+        """Try the detours, and return whether one led to a smaller failure. An empty plan is already minimal."""
         return self.failure.plan.size != (0, 0) and any(self._leads_on(detour, strategy) for detour in strategy.detours)
 
     def _leads_on(self, detour: Simplify, strategy: Strategy) -> bool:
-        """Go on from what the detour proposes, back to where it began each time, until that is smaller."""
+        """Shrink from each candidate of the detour, backtracking each time, until the result is smaller."""
         begun, visited = self.failure, set(self._visited)
         budget, self._replays_max = self._replays_max, min(self._replays_max, self.replays + DETOUR_REPLAYS_MAX)
         for _ in islice(self._accepted(detour), DEAD_ENDS_MAX):
@@ -176,7 +176,7 @@ class _Search:
         return self.failure is not begun
 
     def _accepted(self, simplify: Simplify) -> Iterator[Plan]:
-        """Try all that a pass proposes, and tell it what came of each; yields those that fail in the same way."""
+        """Run a pass, send it the result of each candidate, and yield the candidates that fail in the same way."""
         proposals = simplify(self.failure)
         candidate = next(proposals, None)
         while candidate is not None and not self.is_spent:
@@ -189,10 +189,10 @@ class _Search:
                 return
 
     def _attempt(self, candidate: Plan) -> bool:
-        """Whether the candidate fails in the same way; then the search goes on from it. One that makes no sense does not.
+        """Return whether the candidate fails in the same way, and if so make it the current failure.
 
-        What the claim rests on has to stay. And a system that survives the loss of a minority must not be shown to fail by
-        the loss of a majority.
+        A candidate is rejected if it is invalid, breaks a precondition of the claim, or raises the `severity`: a
+        failure with a minority down must not shrink to one with a majority down.
         """
         text = write_plan(candidate)
         if text in self._visited or text in self._harmless or not self.failure.basis.allows(candidate):

@@ -1,4 +1,4 @@
-"""Smaller runs: fewer nodes, operations and clients, on one key; other dice; and less time."""
+"""Shrinking passes that reduce nodes, operations, clients, keys and time, and that try other seeds."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .failure import Failure, Proposals, greedily
 
 
 def fewer_nodes(failure: Failure) -> Proposals:
-    """The first few nodes only; then without this one or that."""
+    """Keep only the first few nodes, or else remove nodes one at a time."""
     plan = failure.plan
     for count in range(1, plan.nodes):
         if (yield without_nodes(plan, plan.node_ids[count:])):
@@ -29,12 +29,12 @@ def fewer_nodes(failure: Failure) -> Proposals:
 
 
 def fewer_operations(failure: Failure) -> Proposals:
-    """Leave operations out."""
+    """Remove operations by delta debugging."""
     yield from ddmin(failure.plan.operations, lambda operations: replace(failure.plan, operations=operations))
 
 
 def as_begun(failure: Failure) -> Proposals:
-    """Plan each operation for when it began, so that none is needed only to keep its client busy until then."""
+    """Schedule each operation at its observed invocation time, so that none is needed only to delay a later one."""
     planned = sorted(failure.plan.operations, key=attrgetter("at_ns"))
     began: defaultdict[object, deque[int]] = defaultdict(deque)
     for operation in failure.run.evidence.history.operations:
@@ -43,31 +43,31 @@ def as_begun(failure: Failure) -> Proposals:
     for at, each in enumerate(planned):
         if began[each.client] and began[each.client][0] < final_ns:
             planned[at] = replace(each, at_ns=began[each.client].popleft())
-        elif each.at_ns < final_ns:  # its turn never came
+        elif each.at_ns < final_ns:  # it was never invoked
             planned[at] = replace(each, at_ns=failure.plan.phases.end_ns)
     yield ended(replace(failure.plan, operations=tuple(planned)), failure.plan.phases.end_ns)
 
 
 def fewer_clients(failure: Failure) -> Proposals:
-    """Leave out all that some clients do, then let the first client do what another did."""
+    """Remove whole clients, then move the operations of the others to the first client."""
     plan = failure.plan
-    kept = yield from ddmin(_clients(plan), lambda clients: _of_clients(plan, clients))
-    plan = _of_clients(plan, kept)
-    for client in kept[1:]:
-        merged = with_operations(plan, client=_in_place_of(client, kept[0]))
+    remaining = yield from ddmin(_clients(plan), lambda clients: _of_clients(plan, clients))
+    plan = _of_clients(plan, remaining)
+    for client in remaining[1:]:
+        merged = with_operations(plan, client=_in_place_of(client, remaining[0]))
         if (yield merged):
             plan = merged
 
 
 def one_key(failure: Failure) -> Proposals:
-    """All operations on the same key."""
+    """Move all operations to one key."""
     keys = [operation.key for operation in failure.plan.operations if operation.key is not None]
     if keys:
         yield with_operations(failure.plan, key=lambda key: key if key is None else keys[0])
 
 
 def numbered_clients(failure: Failure) -> Proposals:
-    """Clients are called 0, 1, 2, ..."""
+    """Renumber the clients 0, 1, 2, ..."""
     numbers = {client: number for number, client in enumerate(_clients(failure.plan))}
     yield with_operations(failure.plan, client=numbers.__getitem__)
 
@@ -84,19 +84,19 @@ def _in_place_of(gone: int, stays: int) -> Callable[[int], int]:
     return lambda client: stays if client == gone else client
 
 
-# --- other dice: what a fault did to the timing of a run, luck may do, too
+# --- other seeds: random timing may have the same effect as a removed fault
 #
-# A candidate rarely fails with another seed, and at the very moment hardly ever: so all get twice the time, which is cut
-# again when one of them fails. In each round of seeds the smaller ones come first.
+# A candidate rarely fails with another seed, and almost never at the same time. Each one therefore gets twice the time,
+# which is cut again if it fails. For each seed, the smaller candidates are tried first.
 
 T = TypeVar("T")
 
 LUCKS: Final = 40
-"""How many seeds are tried in place of the plan's own."""
+"""The number of alternative seeds to try."""
 
 
 def smaller_with_luck(failure: Failure) -> Proposals:
-    """Leave something out and roll the dice again."""
+    """Remove a part of the plan and try other seeds."""
     smaller = list(_smaller(_longer(failure.plan)))
     for seed in range(LUCKS):
         for candidate in smaller:
@@ -104,20 +104,20 @@ def smaller_with_luck(failure: Failure) -> Proposals:
 
 
 def other_luck(failure: Failure) -> Proposals:
-    """Roll the dice again."""
+    """Try other seeds."""
     longer = _longer(failure.plan)
     for seed in range(LUCKS):
         yield replace(longer, seed=seed)
 
 
 def _longer(plan: Plan) -> Plan:
-    """With twice the time, all of it before the heal."""
+    """Double the length of the run, adding all of the time before the heal."""
     by_ns = plan.phases.end_ns
     return replace(plan, phases=Phases(*(at + by_ns for at in astuple(plan.phases))))
 
 
 def _smaller(plan: Plan) -> Iterator[Plan]:
-    """Without all faults, half of them, a quarter, one; the same of the operations; without the last node."""
+    """Yield plans without all, half, a quarter, ... of the faults, then of the operations, then without a node."""
     for faults in _parts_left_out(plan.faults):
         yield with_faults(plan, faults)
     for operations in _parts_left_out(plan.operations):
@@ -137,14 +137,11 @@ def _parts_left_out(items: tuple[T, ...]) -> Iterator[tuple[T, ...]]:
 # --- shorter runs, less waiting, rounder times
 
 SQUEEZED_MAX: Final = 8
-"""In so many ways waiting is made shorter at a time."""
+"""The maximum number of candidates in each round of `less_waiting`."""
 
 
 def cut_time(failure: Failure) -> Proposals:
-    """End the run in the millisecond in which the failure happens; where that does not help, when the final phase begins.
-
-    Where not even that does, at a half or three quarters.
-    """
+    """End the run in the millisecond of the failure, or else at the final phase, or else at 1/2 or 3/4 of its length."""
     end_ns, last_ns = failure.plan.phases.end_ns, max(failure.at_ns, failure.plan.phases.final_ns)
     for at_ns in map(_rounded_up(MS), (failure.at_ns + 1, last_ns + 1, end_ns // 2, end_ns * 3 // 4)):
         if at_ns < end_ns and (yield ended(failure.plan, at_ns)):
@@ -152,21 +149,21 @@ def cut_time(failure: Failure) -> Proposals:
 
 
 def less_waiting(failure: Failure) -> Proposals:
-    """Take out time in which nothing begins, the longest gaps first, all of a gap or half; what is later moves up."""
+    """Remove or halve idle intervals, longest first."""
     yield from greedily(failure.plan, lambda plan: islice(filter(failure.basis.allows, _squeezed(plan)), SQUEEZED_MAX))
 
 
 def rounder_times(failure: Failure) -> Proposals:
-    """Operations and faults begin at whole seconds, or tenths, or hundredths, or milliseconds; the run is as long as it was."""
+    """Round start times up to 1 s, 100 ms, 10 ms or 1 ms, without changing the phases."""
     for unit_ns in UNITS_NS:
         if (yield replace(moved(failure.plan, _rounded_up(unit_ns)), phases=failure.plan.phases)):
             return
 
 
 def _gaps(plan: Plan) -> Iterator[tuple[int, int]]:
-    """From each moment at which something begins or ends to the next one."""
-    told = plan.phases
-    moments = {0, told.heal_ns, told.quiet_ns, told.final_ns, told.end_ns}
+    """Yield the intervals between consecutive times at which something starts or ends."""
+    phases = plan.phases
+    moments = {0, phases.heal_ns, phases.quiet_ns, phases.final_ns, phases.end_ns}
     moments.update(operation.at_ns for operation in plan.operations)
     for fault in plan.faults:
         if fault.at_ns is not None:
@@ -175,7 +172,7 @@ def _gaps(plan: Plan) -> Iterator[tuple[int, int]]:
 
 
 def _squeezed(plan: Plan) -> Iterator[Plan]:
-    """The plan with one of its gaps taken out, or made half as long, the longest first."""
+    """Yield plans with one gap removed or halved, longest gap first."""
     for after_ns, before_ns in sorted(_gaps(plan), key=lambda gap: gap[0] - gap[1]):
         for by_ns in (before_ns - after_ns, (before_ns - after_ns) // 2):
             if by_ns >= MS:
@@ -187,5 +184,5 @@ def _rounded_up(unit_ns: int) -> Callable[[int], int]:
 
 
 def _earlier(after_ns: int, by_ns: int) -> Callable[[int], int]:
-    """Whatever is later than `after_ns` happens that much earlier, and not before it."""
+    """Return a function that moves times after `after_ns` earlier by `by_ns`, but not before `after_ns`."""
     return lambda at: at if at <= after_ns else max(after_ns, at - by_ns)

@@ -1,1 +1,1 @@
-"""The systems that the guide illustrates CAP with."""
+"""The systems that the guide uses to illustrate the CAP theorem."""

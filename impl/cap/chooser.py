@@ -1,4 +1,4 @@
-"""`CAPSystemChooser`, as the guide writes it: which kind of system somebody needs."""
+"""A port of the guide's `CAPSystemChooser`, which recommends a kind of system for given requirements."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from typing import NamedTuple
 
 
 class CAPSystemChooser(NamedTuple):
-    """What is required."""
+    """The required CAP properties."""
 
     consistency_required: bool
     availability_required: bool
     partition_tolerance_required: bool
 
     def choose_system(self) -> str:
-        """`ChooseSystem`."""
+        """Return the recommendation (`ChooseSystem`)."""
         if not self.partition_tolerance_required:
             return "CA System - Single node database (not suitable for distributed systems)"
         if self.consistency_required and self.availability_required:
@@ -26,9 +26,8 @@ class CAPSystemChooser(NamedTuple):
 
 
 class SwappedAnswer(CAPSystemChooser):
-    """A mutant: it takes availability for consistency."""
+    """A mutant that swaps the consistency and availability requirements."""
 
     def choose_system(self) -> str:
-        """The answer to the other need."""
         consistency, availability, partition_tolerance = self
         return CAPSystemChooser(availability, consistency, partition_tolerance).choose_system()

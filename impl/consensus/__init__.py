@@ -1,1 +1,1 @@
-"""Implementations that must agree."""
+"""Consensus protocols: Raft, Paxos and Multi-Paxos."""

@@ -10,14 +10,14 @@ from .seeker import LeaderSeeker
 
 
 class StoreClient(LeaderSeeker):
-    """Actions: get, put, delete, cas (argument: what is expected, and what replaces it).
+    """Actions: get, put, delete, cas (argument: the expected and the new value).
 
-    An operation ends `ok` with its answer, and `info` when the cluster no longer knows whether it has executed it. It
-    ends `fail` only for a request that no node understands, and not even then when an earlier attempt was left open.
+    An operation completes `ok` with its result, or `info` if the client's session has expired. It completes `fail` only
+    if the request is malformed and no earlier attempt timed out.
     """
 
     read: ClassVar[str] = "get"
-    """The action that changes nothing; all others go into the log."""
+    """The read-only action. All other actions go through the log."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -25,12 +25,11 @@ class StoreClient(LeaderSeeker):
         self.is_uncertain = False
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Begin an operation."""
         self.is_uncertain = False
         super().on_invoke(invocation, out)
 
     def first_request(self) -> Request:
-        """The operation itself, or first what a new client must know (thesis, 6.3)."""
+        """Return the operation's request, or `Open` if a write first needs a session (thesis, 6.3)."""
         action, key, argument = self.invocation.action, self.invocation.key, self.invocation.argument
         if action == self.read:
             return Read(self.next_id(), key)
@@ -39,11 +38,11 @@ class StoreClient(LeaderSeeker):
         return Write(self.next_id(), action, key, argument, self.since)
 
     def was_silent(self, request: Request) -> None:
-        """A write that nobody has answered may have been executed."""
+        """Remember that a write that timed out may have been executed."""
         self.is_uncertain |= isinstance(request, Write)
 
     def on_reply(self, sender: NodeId, message: Reply, out: ClientOutbox) -> None:
-        """Go on, or end the operation as far as anybody knows."""
+        """Continue after opening a session, or complete the operation."""
         if isinstance(message, Opened):
             self.since = message.since
             self.ask(self.first_request(), out)

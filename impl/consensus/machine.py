@@ -1,4 +1,4 @@
-"""What stands on the log: a state machine that executes each command of a client at most once, and a key-value store."""
+"""Replicated state machines that execute each client command at most once, and a key-value store."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from .messages import Command, StoreImage
 
 
 class Outcome(NamedTuple):
-    """What came of applying a command: `executed` is False for a repetition, and for one that was refused."""
+    """The result of applying a command. `executed` is False for a duplicate or a rejected command."""
 
     result: Value = None
     executed: bool = True
@@ -18,7 +18,7 @@ class Outcome(NamedTuple):
 
 
 class LastCommand(NamedTuple):
-    """A client's last command: its number, where in the log it was, and what it gave."""
+    """A client's session: the ID, log index and result of its last command."""
 
     msg_id: int
     log_index: int
@@ -29,40 +29,41 @@ REFUSED: Final = Outcome(executed=False, refused=True)
 
 
 class StateMachine(ABC):
-    """Some data and its client sessions (§8; thesis, 6.3). Its state depends on the log alone.
+    """A state machine with client sessions (§8; thesis, 6.3). Its state depends only on the log.
 
-    A client has one command under way at a time, so its last result is all that a retry can ask for. The table is bounded:
-    the session that has been idle for longest is forgotten, in the order of the log. A client proves that it is new by
-    `since`, a commit index that it was told before its first command: all its commands come later in the log, so if a
-    session of its was forgotten, it was last used after `since`. This stands in for the registration of clients through
-    the log.
+    A client has one outstanding command, so a retry needs only the last result. The session table is bounded, and
+    evicts the least recently used session in log order.
+
+    Clients do not register through the log. Instead each command carries `since`, a commit index that the client
+    learned before its first command. All its commands come later in the log, so if no session used after `since` has
+    been evicted, a client without a session must be new.
     """
 
     def __init__(self, sessions_max: int) -> None:
         self.data: dict[Value, Any] = {}
-        self.sessions: dict[NodeId, LastCommand] = {}  # the one that was used last comes last
+        self.sessions: dict[NodeId, LastCommand] = {}  # least recently used first
         self.sessions_max = sessions_max
         self.forgotten_index = 0
 
     @abstractmethod
     def understands(self, action: str, argument: Value) -> bool:
-        """Whether this is a command at all; whatever gets into the log must be."""
+        """Return whether the command is valid. Only valid commands may enter the log."""
 
     @abstractmethod
     def get(self, key: Value) -> Value:
-        """What a read of this key answers."""
+        """Return the result of reading `key`."""
 
     @abstractmethod
     def execute(self, command: Command) -> Value:
-        """Change the data, and answer."""
+        """Execute the command and return its result."""
 
     def image(self) -> StoreImage:
-        """§7; thesis, 6.3: a snapshot holds the sessions, too, and which of them may have been forgotten."""
+        """Return a snapshot of the data, the sessions and the eviction index (§7; thesis, 6.3)."""
         sessions = tuple((client, *session) for client, session in self.sessions.items())
         return StoreImage(tuple(self.data.items()), sessions, self.forgotten_index)
 
     def load(self, image: StoreImage) -> None:
-        """§7: go on from a snapshot."""
+        """Restore the state from a snapshot (§7)."""
         self.data = dict(image.data)
         self.sessions = {
             client: LastCommand(msg_id, log_index, result) for client, msg_id, log_index, result in image.sessions
@@ -70,7 +71,7 @@ class StateMachine(ABC):
         self.forgotten_index = image.forgotten_index
 
     def apply(self, index: int, command: Command) -> Outcome:
-        """Apply the entry at this index."""
+        """Apply the command at a log index, unless it is a duplicate or its session has expired."""
         session = self.sessions.pop(command.client, None)
         if self.is_expired(session, command):
             return REFUSED
@@ -83,33 +84,31 @@ class StateMachine(ABC):
         return Outcome(result)
 
     def is_expired(self, session: LastCommand | None, command: Command) -> bool:
-        """Thesis, 6.3: a command without a session is refused, unless its client is certainly new."""
+        """Return whether the command has no session and its client may not be new (thesis, 6.3)."""
         return session is None and command.since < self.forgotten_index
 
     def is_duplicate(self, session: LastCommand, command: Command) -> bool:
-        """§8: a command whose serial number was executed before is not executed again."""
+        """Return whether the command's serial number was already executed (§8)."""
         return command.msg_id <= session.msg_id
 
     def forget_idle(self) -> None:
-        """Thesis, 6.3: all nodes must agree on when a session expires, so the log decides."""
+        """Evict sessions in log order, so that all nodes agree on when each one expires (thesis, 6.3)."""
         while len(self.sessions) > self.sessions_max:
             session = self.sessions.pop(next(iter(self.sessions)))
             self.forgotten_index = max(self.forgotten_index, session.log_index)
 
 
 class KeyValueStore(StateMachine):
-    """Values by key."""
+    """A key-value store with put, delete and compare-and-set."""
 
     def understands(self, action: str, argument: Value) -> bool:
-        """Put, delete, and cas of a pair."""
         return action in {"put", "delete"} or (action == "cas" and isinstance(argument, tuple) and len(argument) == 2)
 
     def get(self, key: Value) -> Value:
-        """The value of the key; None where there is none."""
         return self.data.get(key)
 
     def execute(self, command: Command) -> Value:
-        """Change the store: put and delete answer nothing, cas whether it found what it expected (None: no value)."""
+        """Execute the command. A cas returns whether it matched (None matches an absent key); the others return None."""
         match command.action:
             case "put":
                 self.data[command.key] = command.argument
@@ -120,7 +119,7 @@ class KeyValueStore(StateMachine):
         return None
 
     def compare_and_set(self, key: Value, argument: Value) -> bool:
-        """Set the key to the second value if it holds the first; values are compared by type, as JSON does."""
+        """Set the key to the second value if it holds the first. As in JSON, values of different types are unequal."""
         assert isinstance(argument, tuple)
         expected, new = argument
         found = self.data.get(key)

@@ -1,6 +1,6 @@
-"""What clients and nodes of a replicated store say to each other, and the commands that stand in its log.
+"""Messages between the clients and nodes of a replicated store, and the commands in its log.
 
-The thesis is Ongaro, "Consensus: Bridging Theory and Practice".
+"Thesis" refers to Ongaro, "Consensus: Bridging Theory and Practice", and § to sections of the Raft paper.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from ..node import Error, Message, NodeId, Reply, Request, Value
 Told: TypeAlias = "tuple[str, Value, Value] | None"
 
 EXPIRED: Final = 1001
-"""The code of `SessionExpired`: beyond Maelstrom's own, and not definite."""
+"""The error code of `SessionExpired`. It is outside Maelstrom's range and is not definite."""
 
 
 class Command(Message, frozen=True):
-    """A write, as it stands in the log: whose it is, and what it does to the store.
+    """A write in the log, with the client and request that it came from.
 
-    `since` is a commit index from before the client's first command; it tells a new client from one whose session has
-    expired.
+    `since` is a commit index from before the client's first command. It distinguishes a new client from one whose
+    session has expired.
     """
 
     client: NodeId
@@ -31,12 +31,12 @@ class Command(Message, frozen=True):
 
     @property
     def told(self) -> Told:
-        """What notes say of it."""
+        """The command as it appears in trace notes."""
         return (self.action, self.key, self.argument)
 
 
 class StoreImage(Message, frozen=True):
-    """The state of the store with its sessions; each as (client, msg_id, log index, result), the idlest one first."""
+    """A snapshot of the store. Sessions are (client, msg_id, log index, result), least recently used first."""
 
     data: tuple[tuple[Value, Value], ...] = ()
     sessions: tuple[tuple[NodeId, int, int, Value], ...] = ()
@@ -44,23 +44,23 @@ class StoreImage(Message, frozen=True):
 
 
 class Open(Request, frozen=True):
-    """A client asks for what its commands must carry as `since`; any node can tell."""
+    """A request for the value of `since` in a client's commands. Any node can serve it."""
 
 
 class Opened(Reply, frozen=True):
-    """The answer to `Open`: the commit index as far as the node knows."""
+    """The reply to `Open`: the node's commit index."""
 
     since: int
 
 
 class Read(Request, frozen=True):
-    """A client asks for the value of a key."""
+    """A request for the value of a key."""
 
     key: Value = None
 
 
 class Write(Request, frozen=True):
-    """A client asks for a command to be executed once."""
+    """A request to execute a command exactly once."""
 
     action: str
     key: Value = None
@@ -69,16 +69,16 @@ class Write(Request, frozen=True):
 
 
 class Answer(Reply, frozen=True):
-    """What came of the request."""
+    """The result of a successful request."""
 
     result: Value = None
 
 
 class NotLeader(Error, frozen=True):
-    """Only the leader serves clients (§8); `leader` is who that is, if the node knows."""
+    """A redirect from a node that is not the leader (§8). `leader` names the leader, if known."""
 
     leader: NodeId | None = None
 
 
 class SessionExpired(Error, frozen=True):
-    """The client's session may have been forgotten, and with it whether the command has been executed (thesis, 6.3)."""
+    """The client's session may have expired, so it is unknown whether the command was executed (thesis, 6.3)."""

@@ -1,4 +1,4 @@
-"""What clients and operators share: they find the leader, and ask until they are answered (§8; thesis, 6.2)."""
+"""Leader discovery and retries, shared by clients and operators (§8; thesis, 6.2)."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from .messages import NotLeader
 
 
 class LeaderSeeker(ABC):
-    """It repeats a request under the same `msg_id`, so that the cluster executes it once, and it never gives up.
+    """A client that retries a request indefinitely with the same `msg_id`, so that the cluster executes it once.
 
-    Settings: `retry_ns`, after which a silent node is given up for the next; `heartbeat_ns`, the pause after a refusal
-    that named no leader.
+    Settings: `retry_ns` (the timeout before trying the next node) and `heartbeat_ns` (the pause after a redirect that
+    names no leader).
     """
 
     def __init__(self, context: Context) -> None:
@@ -26,51 +26,49 @@ class LeaderSeeker(ABC):
         self.hints_left = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Begin with the node that was asked for, else with the one that answered last."""
+        """Start with the invocation's node, or else with the last target."""
         self.invocation = invocation
         self.turn_to(invocation.node or self.target)
         self.ask(self.first_request(), out)
 
     @abstractmethod
     def first_request(self) -> Request:
-        """What an operation begins with; under `next_id()`."""
+        """Return the first request of the current operation, with an ID from `next_id()`."""
 
     def next_id(self) -> int:
-        """A number for a new request."""
         self.msg_id += 1
         return self.msg_id
 
     def ask(self, request: Request, out: ClientOutbox) -> None:
-        """A new request."""
+        """Start a new request."""
         self.request = request
         self.hints_left = len(self.nodes)
         self.send(out)
 
     def send(self, out: ClientOutbox) -> None:
-        """Send the request, or send it again, and wait."""
+        """Send or resend the request, and start its timeout."""
         assert self.request is not None
         out.send(self.target, self.request)
         out.set_timer("silence", self.retry_ns)
 
     def turn_to(self, node: NodeId) -> None:
-        """Ask this one; a node that is named may have joined after the client began (thesis, 6.1)."""
+        """Set the target node, which may have joined after the client started (thesis, 6.1)."""
         if node not in self.nodes:
             self.nodes.append(node)
         self.target = node
 
     def turn_to_next(self) -> None:
-        """Another node may know more."""
         self.target = self.nodes[(self.nodes.index(self.target) + 1) % len(self.nodes)]
 
     def pause(self, out: ClientOutbox) -> None:
-        """Give the cluster time to get its leader."""
+        """Wait for the cluster to elect a leader."""
         out.cancel_timer("silence")
         out.set_timer("pause", self.pause_ns)
 
     # --- waiting
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:
-        """The node was silent, or a pause is over: try the next one."""
+        """Try the next node after a timeout or a pause."""
         if self.request is None:
             return
         if name == "silence":
@@ -79,11 +77,11 @@ class LeaderSeeker(ABC):
         self.hints_left = len(self.nodes)
         self.send(out)
 
-    def was_silent(self, request: Request) -> None:  # noqa: B027  # most have nothing to do then
-        """Nobody has answered this request."""
+    def was_silent(self, request: Request) -> None:  # noqa: B027  # an optional hook
+        """Handle the timeout of one attempt."""
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:
-        """Take the answer to the request that is open, whoever sends it; refusals count only from whom it was sent to."""
+        """Accept a reply to the current request from any node, but a redirect only from the current target."""
         if self.request is None or not isinstance(message, Reply) or message.in_reply_to != self.msg_id:
             return
         if not isinstance(message, NotLeader):
@@ -92,7 +90,7 @@ class LeaderSeeker(ABC):
             self.follow_hint(message.leader, out)
 
     def follow_hint(self, leader: NodeId | None, out: ClientOutbox) -> None:
-        """§8: turn to the leader that was named; after too many hints, or none, pause."""
+        """Follow a redirect (§8). Pause if it names no leader or if there were too many redirects."""
         if leader is None or leader == self.target or not self.hints_left:
             self.pause(out)
             return
@@ -102,10 +100,10 @@ class LeaderSeeker(ABC):
 
     @abstractmethod
     def on_reply(self, sender: NodeId, message: Reply, out: ClientOutbox) -> None:
-        """What the request has come to."""
+        """Handle a reply to the current request that is not a redirect."""
 
     def end(self, out: ClientOutbox) -> None:
-        """Wait for nothing more."""
+        """Clear the current request and its timers."""
         self.request = None
         out.cancel_timer("silence")
         out.cancel_timer("pause")

@@ -1,4 +1,4 @@
-"""How the leader of a replicated log serves a store to clients; Raft and Multi-Paxos do it alike."""
+"""The client-facing part of a replicated store, shared by Raft and Multi-Paxos."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from .messages import EXPIRED, Answer, Command, NotLeader, SessionExpired, Write
 
 
 class Service:
-    """What a node does for clients, whichever way the log is agreed on."""
+    """A mixin that validates, executes and replies to client commands, independent of the consensus protocol."""
 
     machine: ClassVar[type[StateMachine]] = KeyValueStore
     store: StateMachine
     leader: NodeId | None
 
     def refuse(self, client: NodeId, msg_id: int, out: Outbox) -> None:
-        """§8, thesis 6.2: tell the client who leads."""
+        """Redirect the client to the leader (§8; thesis, 6.2)."""
         out.send(client, NotLeader(msg_id, Error.TEMPORARILY_UNAVAILABLE, "not leader", self.leader))
 
     def understands(self, sender: NodeId, message: Write, out: Outbox) -> bool:
-        """Whether a request is a command at all; who sent another one is told."""
+        """Return whether the request is a valid command, and send an error reply if it is not."""
         if self.store.understands(message.action, message.argument):
             return True
         text = f"no command: {message.action} with {message.argument!r}"
@@ -29,7 +29,7 @@ class Service:
         return False
 
     def execute(self, index: int, term: int, command: Command | None, out: Outbox, *, is_owed: bool) -> None:
-        """§5.3: the log is agreed on up to here; a client is answered if this node owes it that. None is a no-op."""
+        """Apply a committed command (§5.3), and reply to its client if `is_owed`. None is a no-op."""
         if command is None:
             out.note("applied", index, term, None, None, None)
             return
@@ -40,7 +40,7 @@ class Service:
             self.answer(index, term, command, outcome, out)
 
     def answer(self, index: int, term: int, command: Command, outcome: Outcome, out: Outbox) -> None:
-        """§8: the result of a command, of a repeated one too; none for a client that may have been forgotten."""
+        """Send the result of a command or its duplicate, or an error if the session has expired (§8)."""
         if outcome.refused:
             out.send(command.client, SessionExpired(command.msg_id, EXPIRED, "session expired"))
             return
@@ -49,5 +49,4 @@ class Service:
 
 
 def as_command(client: NodeId, message: Write) -> Command:
-    """The request as it goes into the log."""
     return Command(client, message.msg_id, message.action, message.key, message.argument, message.since)

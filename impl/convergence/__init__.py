@@ -1,1 +1,1 @@
-"""Implementations that may differ, and must come together."""
+"""Eventually consistent systems, whose replicas may diverge and must converge."""

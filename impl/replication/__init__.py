@@ -1,1 +1,1 @@
-"""Copies that follow one another: what replication is for, and what it costs."""
+"""Systems with primary-backup and multi-primary replication."""

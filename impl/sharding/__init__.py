@@ -1,1 +1,1 @@
-"""Data in parts, each on a node of its own."""
+"""Systems that shard their data across nodes."""

@@ -1,4 +1,4 @@
-"""What clients and shards say to each other, and shards among themselves."""
+"""Messages between shards and clients."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from ..node import Message, NodeId, Reply, Request, Value
 
 
 class Span(Message, frozen=True):
-    """Neighbouring keys on one node.
+    """A contiguous range of keys with one owner.
 
     Attributes:
-        first, last: the least and the greatest of them.
-        owner: the node that has them; "" for keys that nobody can have.
-        epoch: it grows whenever they change hands.
+        first, last: The inclusive bounds.
+        owner: The owning node, or "" for keys outside all shards.
+        epoch: A version that increases with every move.
     """
 
     first: int
@@ -21,10 +21,10 @@ class Span(Message, frozen=True):
 
 
 class Ask(Request, frozen=True):
-    """A client asks for something that concerns a key.
+    """A client's request for a key.
 
-    `epoch` is that of the key as the client knows it: no node does what was asked for in another one, so that a request
-    which is late does nothing any more once its key has changed hands.
+    `epoch` is the key's epoch as known to the client. Nodes reject any other epoch, so a delayed request has no effect
+    after its key has moved.
     """
 
     action: str
@@ -34,34 +34,34 @@ class Ask(Request, frozen=True):
 
 
 class Answer(Reply, frozen=True):
-    """It is done, with this result."""
+    """The result of a successful request."""
 
     result: Value = None
 
 
 class Elsewhere(Reply, frozen=True):
-    """Nothing was done: the key is in this span."""
+    """A redirect to the span that contains the key. The request had no effect."""
 
     span: Span
 
 
 class Moving(Reply, frozen=True):
-    """The key is changing hands, and will be in this span. Nothing else was done, nor will be: ask again later."""
+    """The key is migrating to this span. The request has no other effect and may be retried later."""
 
     span: Span
 
 
 class Take(Request, frozen=True):
-    """A node gives a span away, with what it has of each key."""
+    """Transfers a span and its values to the new owner."""
 
     span: Span
     contents: tuple[tuple[int, Value], ...]
 
 
 class Taken(Reply, frozen=True):
-    """The new owner has it on its disk."""
+    """Acknowledges that the new owner has persisted the span."""
 
 
 def told(span: Span) -> tuple[int, int, NodeId]:
-    """What notes and answers say of a span."""
+    """Return a span as it appears in trace notes and results."""
     return span.first, span.last, span.owner

@@ -1,4 +1,4 @@
-"""Who has which key, as far as somebody knows."""
+"""A node's or client's view of which node owns each key."""
 
 from __future__ import annotations
 
@@ -11,22 +11,22 @@ from .messages import Span
 
 
 def first_spans(nodes: Sequence[NodeId], size: int) -> list[Span]:
-    """How everything begins: the first node has the keys from 1 to `size`, the next one as many after them, and so on."""
+    """Return the initial spans: keys 1 to `size` on the first node, the next `size` keys on the second, and so on."""
     return [Span(size * place + 1, size * (place + 1), node, 1) for place, node in enumerate(nodes)]
 
 
 class SpanMap:
-    """Spans without gap or overlap. What a node has given away, or a client has learnt, leads on to the present owner."""
+    """Contiguous, non-overlapping spans. An outdated entry names a former owner, which redirects to a newer one."""
 
     def __init__(self, spans: Iterable[Span]) -> None:
         self.spans = list(spans)
 
     def of(self, key: int) -> Span:
-        """The span with this key; one that nobody owns, where there is none."""
+        """Return the span that contains `key`, or a span without an owner if there is none."""
         return next((span for span in self.spans if span.first <= key <= span.last), Span(key, key, "", 0))
 
-    def learn(self, news: Span) -> None:
-        """Put a span in the place of what was known of its keys."""
-        before = (replace(span, last=min(span.last, news.first - 1)) for span in self.spans)
-        after = (replace(span, first=max(span.first, news.last + 1)) for span in self.spans)
-        self.spans = [news, *(span for span in (*before, *after) if span.first <= span.last)]
+    def learn(self, new: Span) -> None:
+        """Insert a span, replacing the overlapping parts of existing ones."""
+        before = (replace(span, last=min(span.last, new.first - 1)) for span in self.spans)
+        after = (replace(span, first=max(span.first, new.last + 1)) for span in self.spans)
+        self.spans = [new, *(span for span in (*before, *after) if span.first <= span.last)]

@@ -1,1 +1,1 @@
-"""Accounts between which money moves, on every node of a cluster."""
+"""A bank whose accounts are replicated on every node."""

@@ -1,6 +1,6 @@
-"""`BankingSystem`, as its author evidently meant it: the locks are those of the nodes, and not of copies.
+"""The guide's `BankingSystem` as evidently intended: it locks the nodes themselves, not copies of them.
 
-All other faults stay. Nobody releases the locks of a client that died, or whose message was lost.
+All other bugs remain. Locks are never released if their client crashes or its message is lost.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class BankNode(as_written.BankNode):
         self.mutex = Lock(self)
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """An access to this machine's memory, the mutex included."""
+        """Handle a mutex operation or a memory access."""
         match message:
             case Acquire():
                 await self.mutex.acquire()
@@ -42,9 +42,7 @@ class BankingSystem(as_written.BankingSystem):
     """`BankingSystem` that locks the nodes."""
 
     async def lock(self, node: NodeId) -> None:
-        """Wait until nobody else has locked the node."""
         await self.access(node, Acquire(0))
 
     def unlock(self, node: NodeId) -> None:
-        """Let the next one go on."""
         self.out.send(node, Release(self.fresh()))

@@ -1,10 +1,11 @@
-"""`BankingSystem`, as the guide writes it in Go, with all its faults.
+"""A port of the guide's Go `BankingSystem`, including its bugs.
 
-A `BankNode` is a machine, and the `BankingSystem` is an object in front of them, on the side of the clients. Each statement
-of `TransferMoney` that touches the accounts of a node is a message of its own: what makes the transfer atomic in the guide
-is the locks, and nothing else. Go has no error for memory that does not answer, so whoever waits for it waits for ever.
+Each `BankNode` is a node, and `BankingSystem` is the client. Each statement of `TransferMoney` that accesses a node's
+accounts is a separate message, so only the locks make a transfer atomic, as in the guide. A memory access cannot fail
+in Go, so the client waits forever for a reply.
 
-The guide's `quorum` is read by nobody, and is left out. It has no way to read balances; the plainest one asks one node.
+The guide's `quorum` field is unused and omitted here. The guide cannot read balances; this port reads them from one
+node.
 """
 
 from __future__ import annotations
@@ -20,11 +21,11 @@ FOR_EVER: Final = 3600 * SECOND
 
 
 class GetAccounts(Request, frozen=True):
-    """Somebody looks at `node.accounts`."""
+    """Reads `node.accounts`."""
 
 
 class Accounts(Reply, frozen=True):
-    """A copy of `node.accounts`, made when it was sent."""
+    """A copy of `node.accounts` at the time of sending."""
 
     accounts: Mapping[str, int]
 
@@ -37,22 +38,20 @@ class Add(Request, frozen=True):
 
 
 class Done(Reply, frozen=True):
-    """The statement has been carried out."""
+    """Acknowledges that a statement was executed."""
 
 
 class BankNode(SequentialNode):
-    """`BankNode`: accounts in memory. Nothing is persisted, so a node that starts again has those of the first day."""
+    """`BankNode`: accounts in memory. Nothing is persisted, so a restart restores the opening balances."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.accounts: dict[str, int] = dict(context.settings["accounts"])
 
     async def start(self) -> None:
-        """Show the first balances."""
         show(self.accounts, self.out)
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """An access to this machine's memory."""
         match message:
             case GetAccounts():
                 self.out.send(sender, Accounts(message.msg_id, dict(self.accounts)))
@@ -66,14 +65,14 @@ class BankingSystem(SequentialClient):
     """`BankingSystem`. Actions: transfer (argument: from, to, amount), read."""
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """`TransferMoney`, or a look at the accounts of one node."""
+        """Run `TransferMoney`, or read the accounts of one node."""
         if invocation.action == "read":
             return "ok", await self.accounts_of(invocation.node or self.context.peers[0])
         argument: Any = invocation.argument
         return await self.transfer_money(argument["from"], argument["to"], argument["amount"])
 
     async def transfer_money(self, source: str, target: str, amount: int) -> tuple[Outcome, Value]:
-        """`TransferMoney`: lock all nodes, compare them, transfer; the locks are released whatever it returns."""
+        """`TransferMoney`: lock all nodes, compare them and transfer. The locks are released on every path."""
         for node in self.context.peers:
             await self.lock(node)
         returned = await self.transfer_locked(source, target, amount)
@@ -82,13 +81,13 @@ class BankingSystem(SequentialClient):
         return returned
 
     async def lock(self, node: NodeId) -> None:
-        """`locks[i].Lock()`: `range` has made a copy of the node, whose mutex is another one, free, and guards nothing."""
+        """`locks[i].Lock()`: has no effect, because `range` copied the node together with its mutex."""
 
     def unlock(self, node: NodeId) -> None:
-        """`lock.Unlock()`: of the copy."""
+        """`lock.Unlock()`: unlocks the copy, which has no effect."""
 
     async def transfer_locked(self, source: str, target: str, amount: int) -> tuple[Outcome, Value]:
-        """Steps 2 and 3. When a node is short of funds, those before it have made the transfer already."""
+        """Run steps 2 and 3. If a node has insufficient funds, the earlier nodes have already made the transfer."""
         if not await self.is_consistent():
             return "fail", "system inconsistent, rejecting transaction"
         for node in self.context.peers:
@@ -99,7 +98,7 @@ class BankingSystem(SequentialClient):
         return "ok", True
 
     async def is_consistent(self) -> bool:
-        """`isConsistent`: whether all nodes have the accounts of the first one, each looked at in its turn."""
+        """`isConsistent`: compare the accounts of each node in turn with those of the first."""
         first, *others = self.context.peers
         reference = await self.accounts_of(first)
         for node in others:
@@ -108,11 +107,10 @@ class BankingSystem(SequentialClient):
         return True
 
     async def accounts_of(self, node: NodeId) -> Mapping[str, int]:
-        """`node.accounts`: a map, which a copy of the node shares with it."""
+        """Read `node.accounts`. A copy of the node shares this map with the original."""
         found = await self.access(node, GetAccounts(0))
         assert isinstance(found, Accounts)
         return found.accounts
 
     async def access(self, node: NodeId, request: Request) -> Reply:
-        """Touch the memory of a node."""
         return await self.call(node, request, timeout_ns=FOR_EVER)

@@ -1,4 +1,4 @@
-"""The replicated bank with one rule broken in each: what the claims must find."""
+"""Mutants of the replicated bank. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -14,10 +14,9 @@ from .reference import Ledger, ReplicatedBank
 
 
 class HastyLedger(Ledger):
-    """Credits first, and then looks whether there is anything to credit."""
+    """Credits the target before checking the source's funds."""
 
     def transfer(self, source: str, target: str, amount: int) -> bool:
-        """The credit stays, whatever becomes of the debit."""
         self.add(target, amount)
         if not self.has_funds(source, amount):
             return False
@@ -26,34 +25,32 @@ class HastyLedger(Ledger):
 
 
 class CreditsFirst(ReplicatedBank):
-    """Makes money: who receives a transfer that is refused keeps it."""
+    """Creates money: the recipient of a rejected transfer keeps the credit."""
 
     machine: ClassVar[type[StateMachine]] = HastyLedger
 
 
 class GenerousLedger(Ledger):
-    """Pays whatever is asked."""
+    """Never checks funds."""
 
-    def has_funds(self, account: str, amount: int) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def has_funds(self, account: str, amount: int) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NoFundsCheck(ReplicatedBank):
-    """Lets accounts pay what they do not have."""
+    """Allows transfers that overdraw an account."""
 
     machine: ClassVar[type[StateMachine]] = GenerousLedger
 
 
 class SlowLedger(Ledger):
-    """Makes the credit of a transfer together with the next debit."""
+    """Defers the credit of each transfer until the next transfer."""
 
     def __init__(self, sessions_max: int) -> None:
         super().__init__(sessions_max)
         self.late: list[tuple[str, int]] = []
 
     def move(self, source: str, target: str, amount: int) -> None:
-        """The credit that is late, and the debit."""
         while self.late:
             self.add(*self.late.pop())
         self.add(source, -amount)
@@ -61,40 +58,37 @@ class SlowLedger(Ledger):
 
 
 class AppliesInTwoSteps(ReplicatedBank):
-    """Shows a debit without its credit, until the next transfer."""
+    """Exposes a debit without its credit until the next transfer."""
 
     machine: ClassVar[type[StateMachine]] = SlowLedger
 
 
 class ForgetsDecision(ReplicatedBank):
-    """A node that starts again takes the transfers in its log for made, and has forgotten them."""
+    """After a restart, skips the transfers already in its log as if they had been applied."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.believed = self.log.last_index
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
-        """Only what is new."""
         if index > self.believed:
             super().apply(index, entry, out)
 
 
 class ReadsAnyReplica(ReadsLocalState, ReplicatedBank):
-    """Any node answers reads at once, from the transfers that it has heard of."""
+    """Any node serves reads immediately from its local state."""
 
 
 class CommitsWithoutQuorum(ReplicatedBank):
-    """Each node takes itself for a quorum."""
+    """Treats a single node as a quorum."""
 
     def go_by(self, configuration: MembersFrom) -> None:
-        """One is enough."""
         super().go_by(configuration)
         self.majority = 1
 
 
 class NeverUnlocks(NeverTimesOut, ReplicatedBank):
-    """The bank belongs to its leader for ever, as to the holder of a lock: nobody takes the place of one that crashed."""
+    """Never replaces a crashed leader, like a lock that is never released."""
 
 
 MUTANTS = mutants_in(globals(), ReplicatedBank)
-"""All of them."""

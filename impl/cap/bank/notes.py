@@ -1,4 +1,4 @@
-"""What all banks tell the trace."""
+"""The trace note shared by all bank variants."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ from ...node import Outbox
 
 
 def show(balances: Mapping[Any, int], out: Outbox) -> None:
-    """Tell what a look at this node's own accounts would find from now on."""
+    """Record this node's current balances in the trace."""
     accounts = {account: balances[account] for account in sorted(balances)}
     out.note("state", ", ".join(f"{account} {balance}" for account, balance in accounts.items()), accounts)

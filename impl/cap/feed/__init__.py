@@ -1,1 +1,1 @@
-"""A feed of posts that is always there, and not always the same."""
+"""A highly available, eventually consistent feed of posts."""

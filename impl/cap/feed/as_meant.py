@@ -1,6 +1,6 @@
-"""`SocialMediaSystem`, as its author evidently meant it: a post goes to the node itself, and not to a copy.
+"""The guide's `SocialMediaSystem` as evidently intended: a post is added to the node itself, not to a copy.
 
-All other faults stay: no other node ever hears of it, and a crash forgets it.
+All other bugs remain: posts are never replicated, and a crash loses them.
 """
 
 from __future__ import annotations
@@ -28,18 +28,18 @@ class UnlockNode(Request, frozen=True):
 
 
 class Done(Reply, frozen=True):
-    """The statement has been carried out."""
+    """Acknowledges that a statement was executed."""
 
 
 class FeedNode(as_written.FeedNode):
-    """`FeedNode` with its mutex, which whoever reads never locks."""
+    """`FeedNode` with its mutex, which readers do not lock."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.mutex = Lock(self)
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """A statement of `AddPost` that touches this machine's memory, or what else there is to ask."""
+        """Execute a statement of `AddPost`, or delegate any other request."""
         match message:
             case LockNode():
                 await self.mutex.acquire()
@@ -54,9 +54,9 @@ class FeedNode(as_written.FeedNode):
 
 
 class SocialMediaSystem(as_written.SocialMediaSystem):
-    """`SocialMediaSystem` that appends to the posts of the node. Go has no error for memory that does not answer."""
+    """`SocialMediaSystem` that appends to the node's posts. It never times out, like a memory access in Go."""
 
     async def append(self, node: NodeId, post: Post) -> None:
-        """Three statements, each a message of its own."""
+        """Lock, append and unlock, each in a separate message."""
         for statement in (LockNode(0), Append(0, post), UnlockNode(0)):
             await self.call(node, statement, timeout_ns=FOR_EVER)

@@ -1,10 +1,10 @@
-"""`SocialMediaSystem`, as the guide writes it in Go, with all its faults.
+"""A port of the guide's Go `SocialMediaSystem`, including its bugs.
 
-A `FeedNode` is a machine, and the `SocialMediaSystem` is an object in front of them, on the side of the clients. `range` gives
-it copies of the nodes: `AddPost` appends to the posts of a copy, under the mutex of the copy, and so stores nothing.
+Each `FeedNode` is a node, and `SocialMediaSystem` is the client. `range` copies the nodes, so `AddPost` locks and
+appends to a copy, and stores nothing.
 
-What the guide calls and never defines has the plainest reading that its name gives: `isNodeHealthy` asks the node for a sign
-of life, `getFeedFromNode` for its posts of that user, and `Cache` is a map whose entries expire.
+The guide uses some names without defining them, and this port gives them the simplest meaning: `isNodeHealthy` pings
+the node, `getFeedFromNode` fetches the user's posts, and `Cache` is a map whose entries expire.
 """
 
 from __future__ import annotations
@@ -17,22 +17,21 @@ from .messages import Feed, GetFeed, Post
 
 
 class IsHealthy(Request, frozen=True):
-    """Is anybody there?"""
+    """A health check."""
 
 
 class Healthy(Reply, frozen=True):
-    """Yes."""
+    """The reply to `IsHealthy`."""
 
 
 class FeedNode(SequentialNode):
-    """`FeedNode`: posts in memory, which a crash forgets."""
+    """`FeedNode`: posts in memory, which a crash loses."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.posts: list[Post] = []
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """What the object in front asks of this machine."""
         match message:
             case IsHealthy():
                 self.out.send(sender, Healthy(message.msg_id))
@@ -42,7 +41,7 @@ class FeedNode(SequentialNode):
 
 
 class Cached(NamedTuple):
-    """A value in the `Cache`, and when it expires by the clock of the object in front."""
+    """A value in the `Cache`, with its expiry time on the client's clock."""
 
     texts: tuple[str, ...]
     expires_ns: int
@@ -51,8 +50,8 @@ class Cached(NamedTuple):
 class SocialMediaSystem(SequentialClient):
     """`SocialMediaSystem`. Actions: post (key: a user, argument: a text), read (key: a user; result: all their texts).
 
-    It asks the nodes in their order, whichever one is named. Settings: `health_ns`, how long a node has to answer;
-    `cache_ns`, five minutes in the guide.
+    It tries the nodes in order and ignores the invocation's node. Settings: `health_ns` (the call timeout) and
+    `cache_ns` (five minutes in the guide).
     """
 
     def __init__(self, context: Context) -> None:
@@ -71,9 +70,9 @@ class SocialMediaSystem(SequentialClient):
         """`GetUserFeed`: from the first node that is healthy, else from the cache."""
         for node in self.context.peers:
             if await self.is_node_healthy(node):
-                answer = await self.call(node, GetFeed(0, user))
-                if isinstance(answer, Feed):
-                    texts = tuple(post.text for post in answer.posts)
+                reply = await self.call(node, GetFeed(0, user))
+                if isinstance(reply, Feed):
+                    texts = tuple(post.text for post in reply.posts)
                     self.cache[user] = Cached(texts, self.now_ns() + self.context.settings["cache_ns"])
                     self.out.note("copied", user)
                     return "ok", texts
@@ -94,14 +93,14 @@ class SocialMediaSystem(SequentialClient):
         return "fail", "no nodes available for write"
 
     async def append(self, node: NodeId, post: Post) -> None:
-        """What `AddPost` does to a node under its mutex: posts and mutex are those of the copy."""
+        """Do nothing: `AddPost` locks and appends to a copy of the node."""
 
     async def is_node_healthy(self, node: NodeId) -> bool:
-        """`isNodeHealthy`: whether it gives a sign of life in time."""
+        """`isNodeHealthy`: return whether the node replies in time."""
         return isinstance(await self.call(node, IsHealthy(0)), Healthy)
 
     def generate_id(self) -> str:
-        """`generateID`: an id that nobody else gives."""
+        """`generateID`: return a globally unique ID."""
         return f"{self.context.id}/{self.fresh()}"
 
     def now_ns(self) -> int:

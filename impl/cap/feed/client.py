@@ -1,4 +1,4 @@
-"""The front of the feed: it finds a node that answers, and keeps copies for when there is none."""
+"""The feed client, which fails over between nodes and falls back to a local cache."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from .messages import Added, AddPost, Feed, GetFeed, Post
 
 
 class CachedFeed(NamedTuple):
-    """A feed as it was fetched, and when by the front's clock."""
+    """A cached feed, with the time at which it was fetched on the client's clock."""
 
     texts: tuple[str, ...]
     fetched_ns: int
 
 
 class FeedClient:
-    """Actions: post (key: a user, argument: a text), read (key: a user; result: all their texts, the oldest first).
+    """Actions: post (key: a user, argument: a text), read (key: a user; result: all their texts, oldest first).
 
-    It asks the node that is named, or one that its dice choose, and whoever is silent is asked again, beside one more node
-    each time: the first answer counts, whose ever it is. When all have been asked and nobody has answered, a copy will do.
+    The client contacts the invocation's node or a random one. Each retry goes to that node and to the next other node,
+    and the first reply wins. If all nodes have been tried without a reply, a read returns a cached feed.
 
-    Settings: `retry_ns`, how long it waits before it asks again; `cache_ns`, how old a copy may be (five minutes in the
-    guide); `copies_max`, how many feeds it keeps copies of.
+    Settings: `retry_ns` (the retry interval), `cache_ns` (the maximum age of a cached feed; five minutes in the guide)
+    and `copies_max` (the number of cached feeds).
     """
 
     def __init__(self, context: Context) -> None:
@@ -38,7 +38,6 @@ class FeedClient:
         self.attempts = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Ask the first node."""
         home = invocation.node or self.context.rng.choice(self.context.peers)
         self.nodes = [home, *(node for node in self.context.peers if node != home)]
         self.msg_id += 1
@@ -51,7 +50,7 @@ class FeedClient:
             self.attempt(self.request, out)
 
     def request_for(self, invocation: Invocation) -> Request | None:
-        """The request that the action means, if it means one."""
+        """Return the request for an invocation, or None if it is not supported."""
         match invocation.action, invocation.argument:
             case "post", str(text):
                 now_ns = self.context.clock.wall_ns()
@@ -61,7 +60,7 @@ class FeedClient:
         return None
 
     def attempt(self, request: Request, out: ClientOutbox) -> None:
-        """Ask the first node, perhaps again, and another one besides when it has been silent."""
+        """Send the request to the home node and, on a retry, to one other node."""
         out.send(self.nodes[0], request)
         other = self.attempts % len(self.nodes)
         if other:
@@ -70,7 +69,7 @@ class FeedClient:
         out.set_timer("silence", self.retry_ns)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
-        """Nobody has answered so far."""
+        """Retry, or complete a read from the cache if all nodes have been tried."""
         if self.request is None:
             return
         copy = self.copies.get(self.user)
@@ -81,7 +80,7 @@ class FeedClient:
             self.attempt(self.request, out)
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # any node will do
-        """Take the first answer to the request that is open; a post makes the copy of its feed worthless."""
+        """Complete the operation on its first reply. A post invalidates the cached feed."""
         if self.request is None or not isinstance(message, Reply) or message.in_reply_to != self.msg_id:
             return
         match message:
@@ -94,15 +93,14 @@ class FeedClient:
                 self.end(texts, out)
 
     def end(self, result: Value, out: ClientOutbox) -> None:
-        """The operation has its answer."""
         self.request = None
         out.cancel_timer("silence")
         out.complete("ok", result)
 
-    # --- copies
+    # --- the cache
 
     def copy(self, texts: tuple[str, ...], out: ClientOutbox) -> None:
-        """Keep a copy of the feed that was fetched; the one that was fetched first makes room."""
+        """Cache the fetched feed, and evict the oldest entry if the cache is full."""
         self.copies.pop(self.user, None)
         self.copies[self.user] = CachedFeed(texts, self.context.clock.monotonic_ns())
         if len(self.copies) > self.copies_max:
@@ -110,5 +108,4 @@ class FeedClient:
         out.note("copied", self.user)
 
     def is_fresh(self, copy: CachedFeed) -> bool:
-        """Whether the copy may still be shown."""
         return self.context.clock.monotonic_ns() - copy.fetched_ns <= self.cache_ns

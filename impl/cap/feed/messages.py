@@ -1,4 +1,4 @@
-"""What nodes of the feed and their clients say to each other."""
+"""Messages between feed nodes and clients."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from typing import TypeAlias
 from ...node import Message, NodeId, Reply, Request
 
 Counts: TypeAlias = tuple[tuple[NodeId, int], ...]
-"""How many posts that each node took are known, as sorted pairs; who is missing has none."""
+"""A version vector: sorted pairs of an origin node and the number of its posts. A missing node counts as 0."""
 
 
 class Post(Message, frozen=True):
-    """What somebody has written (`Post`).
+    """A post (`Post`).
 
     Attributes:
-        id: unique in the whole system, however often the post is sent.
-        user: whose feed it belongs to.
-        text: its content.
-        timestamp_ns: when it was written, by the clock of whoever made it; feeds are sorted by it.
+        id: A globally unique ID, which stays the same across retries.
+        user: The owner of the feed.
+        text: The content.
+        timestamp_ns: The creation time on the client's clock. Feeds are sorted by it.
     """
 
     id: str
@@ -27,29 +27,29 @@ class Post(Message, frozen=True):
 
 
 class AddPost(Request, frozen=True):
-    """A client posts (`AddPost`)."""
+    """A request to add a post (`AddPost`)."""
 
     post: Post
 
 
 class Added(Reply, frozen=True):
-    """The post is kept."""
+    """Acknowledges that the post is stored."""
 
 
 class GetFeed(Request, frozen=True):
-    """A client asks for what a user has posted (`getFeedFromNode`)."""
+    """A request for a user's posts (`getFeedFromNode`)."""
 
     user: str
 
 
 class Feed(Reply, frozen=True):
-    """All posts of that user that the node knows, the oldest first."""
+    """All posts of the user that the node has, oldest first."""
 
     posts: tuple[Post, ...]
 
 
 class Entry(Message, frozen=True):
-    """A post in the log of a node: the n-th, from 1, that `node` took."""
+    """A log entry: a post with its origin node and its sequence number there, from 1."""
 
     post: Post
     node: NodeId
@@ -57,12 +57,12 @@ class Entry(Message, frozen=True):
 
 
 class Summary(Message, frozen=True):
-    """What a node knows: it asks for the rest."""
+    """An anti-entropy request with the sender's version vector."""
 
     counts: Counts
 
 
 class News(Message, frozen=True):
-    """Entries that the other lacks, in order."""
+    """The entries that the receiver is missing, in order."""
 
     entries: tuple[Entry, ...]

@@ -1,4 +1,4 @@
-"""The reference feed with one rule broken in each: what the claims must find."""
+"""Mutants of the reference feed. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .reference import FeedNode
 
 
 class WaitsForMajority(FeedNode):
-    """Acknowledges a post when a majority has it."""
+    """Acknowledges a post only once a majority has it."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -17,18 +17,15 @@ class WaitsForMajority(FeedNode):
         self.told: dict[NodeId, int] = {}
 
     def acknowledge(self, client: NodeId, request: AddPost, out: Outbox) -> None:
-        """Not yet."""
         self.open.append((client, request.msg_id, self.counts.get(self.context.id, 0)))
         self.answer(out)
 
     def on_summary(self, sender: NodeId, counts: Counts, out: Outbox) -> None:
-        """Learn who has which posts."""
         self.told[sender] = dict(counts).get(self.context.id, 0)
         super().on_summary(sender, counts, out)
         self.answer(out)
 
     def answer(self, out: Outbox) -> None:
-        """Acknowledge what enough nodes have."""
         for client, msg_id, number in list(self.open):
             if 2 * (1 + sum(count >= number for count in self.told.values())) > len(self.context.peers):
                 self.open.remove((client, msg_id, number))
@@ -36,46 +33,42 @@ class WaitsForMajority(FeedNode):
 
 
 class NoAntiEntropy(FeedNode):
-    """Keeps its posts to itself."""
+    """Never replicates its posts."""
 
     def repair(self, out: Outbox) -> None:
-        """Nothing is asked for."""
+        """Do nothing."""
 
 
 class AcknowledgesBeforeSync(FeedNode):
-    """Acknowledges posts at once, and syncs them all when the next period of anti-entropy begins."""
+    """Acknowledges posts immediately, but syncs them only at the next anti-entropy round."""
 
     def secure(self, out: Outbox) -> None:
-        """Later."""
+        """Do nothing."""
 
     def repair(self, out: Outbox) -> None:
-        """Sync first."""
         out.sync()
         super().repair(out)
 
 
 class ReadsOldSnapshot(FeedNode):
-    """Shows feeds as they were when the last period of anti-entropy began."""
+    """Serves feeds as they were at the last anti-entropy round."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.snapshot: dict[str, tuple[Post, ...]] = {}
 
     def repair(self, out: Outbox) -> None:
-        """Make the next snapshot."""
         self.snapshot = {user: super(ReadsOldSnapshot, self).feed(user) for user in self.feeds}
         super().repair(out)
 
     def feed(self, user: str) -> tuple[Post, ...]:
-        """From the snapshot."""
         return self.snapshot.get(user, ())
 
 
 class NoExpiry(FeedClient):
-    """Shows copies of any age."""
+    """Serves cached feeds of any age."""
 
-    def is_fresh(self, copy: CachedFeed) -> bool:  # noqa: ARG002  # that is the fault
-        """Always."""
+    def is_fresh(self, copy: CachedFeed) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 

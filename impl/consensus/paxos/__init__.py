@@ -1,1 +1,1 @@
-"""Paxos: one decree, and a log of them that a store is replicated by."""
+"""Single-decree Paxos, and a store replicated with Multi-Paxos. Section numbers refer to "Paxos Made Simple"."""

@@ -1,4 +1,4 @@
-"""Acceptors: what they may promise and accept, and how they remember it (2.2, 2.5)."""
+"""The Paxos acceptor: its rules for promising and accepting, and its stable storage (§2.2, §2.5)."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ V = TypeVar("V", bound=Vote)
 
 
 class Acceptor(Generic[V]):
-    """A node as far as accepting goes. A promise holds for all slots; an acceptance is of one.
+    """The acceptor role. A promise covers all slots, and an acceptance covers one.
 
-    A crash may leave the key that was being written unreadable, so promises take turns between two keys, and so do the
-    acceptances of a slot; of two that are there, the one with the higher ballot is the newer.
+    A crash may corrupt the key being written, so promises alternate between two keys, as do the acceptances of each
+    slot. If both keys are intact, the one with the higher ballot is newer.
 
     Attributes:
-        promised: nothing is promised or accepted below it; an acceptance binds like a promise.
-        accepted: what was accepted last, by slot.
-        highest: the highest number of a ballot that the node has heard of.
+        promised: The lowest ballot that may be promised or accepted. Accepting a ballot also promises it.
+        accepted: The latest accepted proposal of each slot.
+        highest: The highest ballot number that the node has seen.
     """
 
     def __init__(self, context: Context) -> None:
@@ -33,13 +33,13 @@ class Acceptor(Generic[V]):
         self.rng = context.rng
         self.accepted: dict[int, V] = {}
         self.leftovers: list[Key] = []
-        self.written: dict[Key, int] = {}  # which of its two keys a place was written to last
+        self.written: dict[Key, int] = {}  # which of its two keys each record was last written to
         self.promised = self.restored_promise(context.stored)
         self.restore_acceptances(context.stored)
         self.highest = self.promised[0]
 
     def on_start(self, out: Outbox) -> None:
-        """Say what is there again after a crash, and clear away what a crash kept from being erased."""
+        """Record the recovered state in the trace, and finish any erasures that a crash interrupted."""
         for key in self.leftovers:
             out.erase(key)
         for slot in sorted(self.accepted):
@@ -51,17 +51,17 @@ class Acceptor(Generic[V]):
 
     @property
     def forgotten(self) -> int:
-        """Acceptances up to this slot are not kept any more, since a snapshot stands for them."""
+        """The last slot covered by a snapshot. Acceptances up to it have been discarded."""
         return 0
 
     # --- promises
 
     def may_promise(self, ballot: Ballot) -> bool:
-        """P1a, 2.2 phase 1b: promise only at a higher ballot; the same one is asked for again when an answer was lost."""
+        """Allow only a higher ballot, or the same one again if the reply was lost (P1a; §2.2, phase 1b)."""
         return ballot >= self.promised
 
     def promise(self, ballot: Ballot, out: Outbox) -> None:
-        """2.5: a promise is on disk before it is given."""
+        """Make a promise durable before it is sent (§2.5)."""
         if ballot == self.promised:
             return
         self.raise_promise(ballot, out)
@@ -69,35 +69,34 @@ class Acceptor(Generic[V]):
         out.note("promised", ballot)
 
     def raise_promise(self, ballot: Ballot, out: Outbox) -> None:
-        """2.2: from now on, nothing below this ballot."""
+        """Reject lower ballots from now on (§2.2)."""
         self.promised = ballot
         self.hear_of(ballot)
         self.persist_promise(out)
 
     def persist_promise(self, out: Outbox) -> None:
-        """2.5: what was promised is on stable storage before any message says so."""
         out.store((PROMISED, self.turn(PROMISED)), self.promised)
 
     def hear_of(self, ballot: Ballot) -> None:
-        """2.4: a proposer remembers the highest number that it has heard of."""
+        """Track the highest ballot number seen (§2.4)."""
         self.highest = max(self.highest, ballot[0])
 
     def next_ballot(self) -> Ballot:
-        """B1, 2.2: a ballot that nobody has used. One's own promise, which is on disk, keeps it from being used again."""
+        """Return an unused ballot (B1; §2.2). The node's own durable promise prevents reuse after a crash."""
         return self.ballot(self.highest + 1)
 
     def ballot(self, number: int) -> Ballot:
-        """2.5: different proposers choose their numbers from disjoint sets."""
+        """Return this node's ballot for `number`. Proposers use disjoint sets of ballots (§2.5)."""
         return (number, self.id)
 
     # --- acceptances
 
     def may_accept(self, ballot: Ballot) -> bool:
-        """P1a, 2.2 phase 2b: accept unless something higher was promised."""
+        """Allow any ballot unless a higher one was promised (P1a; §2.2, phase 2b)."""
         return ballot >= self.promised
 
     def accept(self, votes: Iterable[V], out: Outbox) -> None:
-        """2.5: an acceptance is on disk before it is answered. What was accepted already is not written again."""
+        """Make acceptances durable before the reply (§2.5). Proposals that are already accepted are skipped."""
         new = [vote for vote in votes if self.is_news(vote)]
         if not new:
             return
@@ -111,22 +110,20 @@ class Acceptor(Generic[V]):
             self.note_acceptance(vote, out)
 
     def is_news(self, vote: V) -> bool:
-        """Whether it was not accepted before; what a snapshot stands for was."""
+        """Return whether the proposal is neither accepted already nor covered by a snapshot."""
         if vote.slot <= self.forgotten:
             return False
         known = self.accepted.get(vote.slot)
         return known is None or known.ballot != vote.ballot
 
     def persist_acceptance(self, vote: V, out: Outbox) -> None:
-        """2.5: what was accepted is on stable storage before any message says so."""
         out.store((ACCEPTED, 2 * vote.slot + self.turn((ACCEPTED, vote.slot))), vote)
 
     def note_acceptance(self, vote: V, out: Outbox) -> None:
-        """Tell the trace."""
         out.note("accepted", vote.slot, vote.ballot, vote.told)
 
     def forget_acceptance(self, slot: int, out: Outbox) -> None:
-        """A snapshot stands for this slot now."""
+        """Discard the acceptance of a slot that a snapshot now covers."""
         self.accepted.pop(slot, None)
         if self.written.pop((ACCEPTED, slot), None) is not None:
             out.erase((ACCEPTED, 2 * slot))
@@ -135,13 +132,13 @@ class Acceptor(Generic[V]):
     # --- the disk
 
     def turn(self, place: Key) -> int:
-        """Which of the two keys of a place is written next: the one that was not written last."""
+        """Return which of a record's two keys to write next, alternating between 0 and 1."""
         turn = 1 - self.written.get(place, 1)
         self.written[place] = turn
         return turn
 
     def restored_promise(self, stored: Mapping[Key, Any]) -> Ballot:
-        """2.5: promises survive a crash."""
+        """Recover the promise from stable storage (§2.5)."""
         found = {turn: stored[PROMISED, turn] for turn in (0, 1) if (PROMISED, turn) in stored}
         if not found:
             return NO_BALLOT
@@ -150,7 +147,7 @@ class Acceptor(Generic[V]):
         return (number, node)
 
     def restore_acceptances(self, stored: Mapping[Key, Any]) -> None:
-        """2.5: acceptances survive a crash; of two, the one at the higher ballot counts."""
+        """Recover the acceptances from stable storage, keeping the higher ballot of each slot (§2.5)."""
         for key, vote in stored.items():
             if key[0] != ACCEPTED:
                 continue
@@ -161,6 +158,6 @@ class Acceptor(Generic[V]):
                 self.written[ACCEPTED, vote.slot] = int(key[1]) % 2
 
     def is_higher(self, vote: V) -> bool:
-        """Whether it was accepted at a higher ballot than what is known of its slot."""
+        """Return whether the proposal has a higher ballot than the one accepted for its slot."""
         known = self.accepted.get(vote.slot)
         return known is None or vote.ballot > known.ballot

@@ -1,4 +1,4 @@
-"""The client of a cluster that decides one value."""
+"""The client of single-decree Paxos."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from .messages import Learn, Propose
 
 
 class PaxosClient:
-    """Actions: propose (argument: a value), learn. Both end `ok` with the value that was chosen; learn, perhaps, with null.
+    """Actions: propose (argument: a value) and learn. Both return the chosen value; learn may return null.
 
-    It asks one node after the other, under the same `msg_id`, until one answers. A value may be proposed at several nodes:
-    it is chosen once.
+    The client tries the nodes in turn with the same `msg_id` until one replies. Proposing at several nodes is safe,
+    because only one value is chosen.
 
-    Settings: `retry_ns`, after which a silent node is given up for the next.
+    Settings: `retry_ns` (the timeout before trying the next node).
     """
 
     def __init__(self, context: Context) -> None:
@@ -24,7 +24,7 @@ class PaxosClient:
         self.request: Request | None = None
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Begin with the node that was asked for, else with the one that was asked last."""
+        """Start with the invocation's node, or else with the last target."""
         self.msg_id += 1
         self.target = invocation.node or self.target
         is_proposal = invocation.action == "propose"
@@ -32,19 +32,17 @@ class PaxosClient:
         self.send(out)
 
     def send(self, out: ClientOutbox) -> None:
-        """Ask, and wait."""
         assert self.request is not None
         out.send(self.target, self.request)
         out.set_timer("silence", self.retry_ns)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
-        """The node was silent: try the next one."""
+        """Try the next node after a timeout."""
         if self.request is not None:
             self.target = self.nodes[(self.nodes.index(self.target) + 1) % len(self.nodes)]
             self.send(out)
 
-    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # anybody may answer
-        """Take the answer to the request that is open."""
+    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # any node may reply
         if self.request is not None and isinstance(message, Answer) and message.in_reply_to == self.msg_id:
             self.request = None
             out.cancel_timer("silence")

@@ -1,4 +1,4 @@
-"""How a leader gets slots decided, each for itself, and how everybody learns what is (Paxos Made Simple, 2.3 and 3)."""
+"""Phase 2 of Multi-Paxos: choosing and learning a command for each slot (Paxos Made Simple, §2.3 and §3)."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from .multi_messages import AcceptAll, AcceptedAll, Chosen, Entry, Fetch, Snapsh
 
 
 class Decider(Candidate, ABC):
-    """A node that takes part in deciding a sequence of slots, counted from 1, and applies them in order.
+    """A node that helps to decide a sequence of slots, numbered from 1, and applies them in order.
 
     Attributes:
-        applied: all slots up to here are decided and applied.
-        chosen: what is decided above that, by slot: there are gaps below.
-        log: what is decided up to there and not in a snapshot, for those who missed it.
-        open: for each slot that the leader wants decided, who has accepted.
-        commands: those that wait for a place in the window.
+        applied: The last slot applied. All slots up to it are decided.
+        chosen: Decided slots above `applied`, which wait for earlier gaps to be filled.
+        log: Applied slots that no snapshot covers, for learners that missed them.
+        open: For each slot that the leader has proposed, the acceptors that have accepted it.
+        commands: Commands that wait for space in the window.
     """
 
     window: ClassVar[int] = 16
-    """How many slots a leader has open at the same time (3, there alpha); further commands wait, and then go as a batch."""
+    """The maximum number of open slots (alpha in §3). Further commands wait and are then proposed as a batch."""
     batch_max: ClassVar[int] = 64
-    """How many entries go into one message."""
+    """The maximum number of entries per message."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -57,12 +57,12 @@ class Decider(Candidate, ABC):
 
     @abstractmethod
     def apply(self, entry: Entry, out: Outbox) -> None:
-        """Hand what is decided to the state machine, slot by slot."""
+        """Apply a decided entry to the state machine. Entries arrive in slot order."""
 
-    # --- a leader proposes
+    # --- the leader proposes
 
     def take_over(self, out: Outbox) -> None:
-        """3: propose again whatever may have been chosen, and no-ops in the gaps between; then new commands may follow."""
+        """Re-propose every command that may have been chosen, and fill the gaps with no-ops (§3)."""
         found = self.binding()
         self.barrier = max([self.applied, *found])
         self.next_slot = self.barrier + 1
@@ -74,30 +74,29 @@ class Decider(Candidate, ABC):
         out.set_timer("heartbeat", self.heartbeat_ns)
 
     def command_for(self, slot: int, found: dict[int, Entry]) -> Command | None:
-        """P2c (B3): the command that may have been chosen; a no-op where none can have been."""
+        """Return the command that may have been chosen for the slot, or a no-op if none can have been (P2c, B3)."""
         return found[slot].command if slot in found else None
 
     def step_down(self, out: Outbox) -> None:
-        """Whoever leads no longer proposes nothing."""
         self.open.clear()
         self.commands.clear()
         out.cancel_timer("heartbeat")
         super().step_down(out)
 
     def offer(self, command: Command, out: Outbox) -> None:
-        """3: a command gets the next slot, as soon as the window has a place."""
+        """Queue a command for the next free slot (§3)."""
         self.commands.append(command)
         self.fill_window(out)
 
     def fill_window(self, out: Outbox) -> None:
-        """3: propose as many of the commands that wait as there are places."""
+        """Propose as many queued commands as the window allows (§3)."""
         count = min(self.window - len(self.open), len(self.commands))
         if count > 0:
             first, self.next_slot = self.next_slot, self.next_slot + count
             self.propose([self.commands.popleft() for _ in range(count)], first, out)
 
     def propose(self, commands: Sequence[Command | None], first: int, out: Outbox) -> None:
-        """3, phase 2a: ask for acceptance from this slot on; one's own comes first."""
+        """Run phase 2a for consecutive slots from `first`, accepting them locally first (§3)."""
         entries = tuple(Entry(slot, self.current, command) for slot, command in enumerate(commands, first))
         for entry in entries:
             out.note("proposed", entry.told)
@@ -109,26 +108,25 @@ class Decider(Candidate, ABC):
         self.count([entry.slot for entry in entries], out)
 
     def send_all(self, entries: tuple[Entry, ...], out: Outbox) -> None:
-        """3, phase 2a: the same to everybody."""
         request = AcceptAll(self.current, entries, self.applied, self.round)
         for peer in self.others:
             out.send(peer, request)
 
     def assert_leadership(self, out: Outbox) -> None:
-        """2.4: a sign of life, which asks everybody whether they have promised more to somebody else."""
+        """Send a heartbeat. The replies show whether an acceptor has promised a higher ballot (§2.4)."""
         self.send_all((), out)
 
     def on_heartbeat(self, out: Outbox) -> None:
-        """2.1, 2.4: a sign of life; and whoever has not accepted what is open is asked again."""
+        """Send heartbeats, and retransmit open slots to the acceptors that have not accepted them (§2.1, §2.4)."""
         for peer in self.others:
             missing = [self.accepted[slot] for slot, voters in self.open.items() if peer not in voters]
             out.send(peer, AcceptAll(self.current, tuple(missing[: self.batch_max]), self.applied, self.round))
         out.set_timer("heartbeat", self.heartbeat_ns)
 
-    # --- an acceptor answers
+    # --- an acceptor replies
 
     def on_accept(self, sender: NodeId, message: AcceptAll, out: Outbox) -> None:
-        """2.2, phase 2b: accept, or refuse."""
+        """Accept or reject the proposals (§2.2, phase 2b)."""
         if not self.may_accept(message.ballot):
             out.send(sender, Refused(message.ballot, self.promised))
             return
@@ -144,10 +142,10 @@ class Decider(Candidate, ABC):
         if self.applied < message.decided:
             self.fetch(sender, out)
 
-    # --- a leader counts
+    # --- the leader counts acceptances
 
     def on_accepted(self, sender: NodeId, message: AcceptedAll, out: Outbox) -> None:
-        """2.3: collect the acceptances of this ballot."""
+        """Collect the acceptances of the current ballot (§2.3)."""
         if self.role != LEADER or not self.is_current(message.ballot):
             return
         self.rounds[sender] = max(self.rounds[sender], message.round)
@@ -157,7 +155,7 @@ class Decider(Candidate, ABC):
         self.count(message.slots, out)
 
     def count(self, slots: Sequence[int], out: Outbox) -> None:
-        """2.2: what a majority has accepted at this ballot is chosen, whatever becomes of the slots before it."""
+        """Decide each slot that a majority has accepted at this ballot, independently of earlier slots (§2.2)."""
         for slot in slots:
             if slot in self.open and self.is_chosen(self.open[slot]):
                 del self.open[slot]
@@ -167,18 +165,17 @@ class Decider(Candidate, ABC):
             self.fill_window(out)
 
     def is_chosen(self, voters: dict[NodeId, None]) -> bool:
-        """2.2: a value is chosen when a majority has accepted it at one ballot."""
+        """Return whether the acceptors of one ballot form a majority (§2.2)."""
         return len(voters) >= self.majority
 
-    # --- everybody learns
+    # --- learners
 
     def decide(self, entry: Entry, out: Outbox) -> None:
-        """2.3: this is decided."""
         self.chosen[entry.slot] = entry
         out.note("decided", entry.slot, entry.told)
 
     def apply_ready(self, out: Outbox) -> None:
-        """3: apply what is decided, up to the first gap."""
+        """Apply decided slots up to the first gap (§3)."""
         while (entry := self.next_ready()) is not None:
             self.applied = entry.slot
             self.log[entry.slot] = self.chosen.pop(entry.slot)
@@ -186,11 +183,14 @@ class Decider(Candidate, ABC):
             self.apply(entry, out)
 
     def next_ready(self) -> Entry | None:
-        """3: a command is executed when all slots before it are decided, and executed."""
+        """Return the entry of the slot after the last applied one, if it is decided (§3)."""
         return self.chosen.get(self.applied + 1)
 
     def learn_up_to(self, message: AcceptAll, out: Outbox) -> None:
-        """2.3: what the leader says is decided is what was accepted at its ballot, which has one value for each slot."""
+        """Learn the slots that the leader reports as decided, if they were accepted at its ballot (§2.3).
+
+        This is safe because a ballot proposes only one value per slot.
+        """
         for slot in range(self.applied + 1, message.decided + 1):
             entry = self.accepted.get(slot)
             if slot in self.chosen:
@@ -201,18 +201,18 @@ class Decider(Candidate, ABC):
         self.apply_ready(out)
 
     def fetch(self, node: NodeId, out: Outbox) -> None:
-        """2.3: ask for the decisions that one missed; again only when that was answered, or for long was not."""
+        """Request missed decisions, with at most one request outstanding until it times out (§2.3)."""
         if not self.is_fetching:
             self.is_fetching = True
             out.send(node, Fetch(self.applied + 1))
             out.set_timer("fetch", self.heartbeat_ns)
 
-    def on_silence(self, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """2.1: the question or its answer may be lost."""
+    def on_silence(self, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+        """Allow another fetch, because the request or its reply may have been lost (§2.1)."""
         self.is_fetching = False
 
     def on_fetch(self, sender: NodeId, message: Fetch, out: Outbox) -> None:
-        """2.3: tell a learner what is decided."""
+        """Send decided entries to a learner (§2.3)."""
         snapshot = self.snapshot if message.first <= self.forgotten else None
         first = max(message.first, self.forgotten + 1)
         last = min(self.applied, first + self.batch_max - 1)
@@ -220,7 +220,7 @@ class Decider(Candidate, ABC):
         out.send(sender, Chosen(entries, snapshot, self.applied))
 
     def on_chosen(self, sender: NodeId, message: Chosen, out: Outbox) -> None:
-        """2.3: learn, and ask for more as long as there is more."""
+        """Learn the fetched decisions, and fetch again if there are more (§2.3)."""
         self.is_fetching = False
         if message.snapshot is not None:
             self.install(message.snapshot, out)
@@ -233,7 +233,7 @@ class Decider(Candidate, ABC):
             self.fetch(sender, out)
 
     def jump_to(self, snapshot: Snapshot) -> None:
-        """Everything up to there is decided and applied: the snapshot says so."""
+        """Mark all slots covered by the snapshot as decided and applied."""
         self.applied = snapshot.slot
         self.next_slot = max(self.next_slot, snapshot.slot + 1)
         self.log.clear()

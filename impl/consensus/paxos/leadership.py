@@ -1,4 +1,4 @@
-"""Who leads: phase 1 once for all slots (Paxos Made Simple, 3)."""
+"""Leader election in Multi-Paxos: phase 1 runs once for all slots (Paxos Made Simple, §3)."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ LEADER: Final = "leader"
 
 
 class Candidate(Acceptor[Entry], ABC):
-    """A node as far as leadership goes. A leader is a proposer whose ballot a majority has promised, for all slots.
+    """The election role. A leader is a proposer whose ballot a majority has promised for all slots.
 
-    Settings: `election_min_ns` and `election_max_ns`, between which each election timeout is drawn; `heartbeat_ns`, after
-    which whoever has not answered is asked again.
+    Settings: `election_min_ns` and `election_max_ns` (the range of election timeouts) and `heartbeat_ns` (the
+    retransmission interval).
     """
 
     def __init__(self, context: Context) -> None:
@@ -48,17 +48,17 @@ class Candidate(Acceptor[Entry], ABC):
     @property
     @abstractmethod
     def next_slot_to_learn(self) -> int:
-        """The first slot of which the node does not know yet, or has not applied, what is decided."""
+        """The first slot that the node has not yet learned and applied."""
 
     @abstractmethod
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
-        """Go on from somebody else's snapshot."""
+        """Install a snapshot from another node."""
 
     @abstractmethod
     def take_over(self, out: Outbox) -> None:
         """Begin phase 2."""
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
         """Start as a follower."""
@@ -66,29 +66,27 @@ class Candidate(Acceptor[Entry], ABC):
         self.await_leader(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Each type of message has its handler."""
         self.handlers[type(message)](sender, message, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Each timer has its handler."""
         self.timers[name](out)
 
     # --- candidates
 
     def await_leader(self, out: Outbox) -> None:
-        """2.4: without a sign of life from a leader for a random time, a node tries to lead."""
+        """Restart the randomized election timer (§2.4)."""
         out.set_timer("election", self.patience_ns + self.rng.below(self.timeout_spread))
 
     def lose_patience(self) -> None:
-        """Moderately Complex, 3: whoever begins a ballot waits twice as long the next time, up to eight times."""
+        """Double the election timeout, up to eight times its minimum (Paxos Made Moderately Complex, §3)."""
         self.patience_ns = min(2 * self.patience_ns, 8 * self.timeout_ns)
 
     def regain_patience(self) -> None:
-        """Moderately Complex, 3: with each decision it waits a little less again."""
+        """Shorten the election timeout slightly after a decision (Paxos Made Moderately Complex, §3)."""
         self.patience_ns = max(self.timeout_ns, self.patience_ns - self.timeout_ns // 16)
 
     def begin_ballot(self, out: Outbox) -> None:
-        """3, phase 1a: choose a new ballot, and ask for promises; one's own comes first."""
+        """Run phase 1a with a new ballot, promising it locally first (§3)."""
         self.current = self.next_ballot()
         self.promise(self.current, out)
         self.role, self.leader = CANDIDATE, None
@@ -99,7 +97,7 @@ class Candidate(Acceptor[Entry], ABC):
         self.count_promises(out)
 
     def ask_for_promises(self, out: Outbox) -> None:
-        """2.1: whoever has not answered is asked again, as long as the ballot is not abandoned."""
+        """Send `PrepareAll` to the acceptors that have not promised, until the ballot ends (§2.1)."""
         if self.role != CANDIDATE:
             return
         request = PrepareAll(self.current, self.next_slot_to_learn)
@@ -109,7 +107,7 @@ class Candidate(Acceptor[Entry], ABC):
         out.set_timer("prepare", self.heartbeat_ns)
 
     def on_prepare(self, sender: NodeId, message: PrepareAll, out: Outbox) -> None:
-        """3, phase 1b: promise for all slots, and say what was accepted in those that the candidate does not know."""
+        """Promise for all slots, and report the acceptances in slots that the candidate has not learned (phase 1b)."""
         if not self.may_promise(message.ballot):
             out.send(sender, Refused(message.ballot, self.promised))
             return
@@ -121,11 +119,11 @@ class Candidate(Acceptor[Entry], ABC):
         out.send(sender, PromiseAll(message.ballot, self.accepted_from(message.first), snapshot))
 
     def accepted_from(self, first: int) -> tuple[Entry, ...]:
-        """What was accepted in these slots, in their order."""
+        """Return the accepted entries from slot `first` on, in order."""
         return tuple(self.accepted[slot] for slot in sorted(self.accepted) if slot >= first)
 
     def on_promise(self, sender: NodeId, message: PromiseAll, out: Outbox) -> None:
-        """3: collect the promises of this ballot; what an acceptor has a snapshot of is decided."""
+        """Collect the promises of the current ballot (§3). Slots in an acceptor's snapshot are decided."""
         if self.role == CANDIDATE and self.is_current(message.ballot):
             if message.snapshot is not None:
                 self.install(message.snapshot, out)
@@ -133,11 +131,10 @@ class Candidate(Acceptor[Entry], ABC):
             self.count_promises(out)
 
     def is_current(self, ballot: Ballot) -> bool:
-        """2.2: only what answers this very ballot counts for it."""
         return ballot == self.current
 
     def count_promises(self, out: Outbox) -> None:
-        """3: with the promises of a majority, lead."""
+        """Become the leader if a majority has promised (§3)."""
         if len(self.promises) >= self.majority:
             self.role, self.leader = LEADER, self.id
             out.cancel_timer("election")
@@ -145,7 +142,7 @@ class Candidate(Acceptor[Entry], ABC):
             self.take_over(out)
 
     def binding(self) -> dict[int, Entry]:
-        """P2c (B3): for each slot in which those who promised have accepted something, what is at the highest ballot."""
+        """Return the highest-ballot entry that the promises report for each slot (P2c, B3)."""
         found: dict[int, Entry] = {}
         for entries in self.promises.values():
             for entry in entries:
@@ -155,23 +152,22 @@ class Candidate(Acceptor[Entry], ABC):
         return found
 
     def is_more_binding(self, entry: Entry, than: Entry) -> bool:
-        """P2c (B3): the higher ballot binds."""
         return entry.ballot > than.ballot
 
-    # --- ballots that fail
+    # --- preempted ballots
 
-    def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """2.2: abandon a ballot that an acceptor has promised not to accept."""
+    def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+        """Abandon the ballot if an acceptor has promised a higher one (§2.2)."""
         self.hear_of(message.promised)
         if self.role != FOLLOWER and message.ballot == self.current:
             self.step_down(out)
 
     def give_way_to(self, ballot: Ballot, out: Outbox) -> None:
-        """2.2: somebody has a higher ballot than one's own."""
+        """Step down if `ballot` is higher than this node's (§2.2)."""
         if self.role != FOLLOWER and ballot > self.current:
             self.step_down(out)
 
     def step_down(self, out: Outbox) -> None:
-        """2.4: follow, and try again after a random time."""
+        """Become a follower, and restart the election timer (§2.4)."""
         self.role, self.leader = FOLLOWER, None
         self.await_leader(out)

@@ -1,7 +1,7 @@
-"""What the nodes of single-decree Paxos and their clients say to each other, and what acceptors keep on disk.
+"""Messages and durable records of single-decree Paxos.
 
-The papers are Lamport, "Paxos Made Simple" (2001), by its sections, and "The Part-Time Parliament" (1998). The rules P1 to
-P2c, P1a and B1 to B3 are named as there.
+Section numbers refer to Lamport, "Paxos Made Simple" (2001). The rules P1 to P2c, P1a and B1 to B3 are named as in that
+paper and in "The Part-Time Parliament" (1998).
 """
 
 from __future__ import annotations
@@ -11,35 +11,34 @@ from typing import Final, TypeAlias
 from ...node import Message, NodeId, Request, Value
 
 Ballot: TypeAlias = tuple[int, NodeId]
-"""A proposal number: numbers are compared first, then nodes, so that no two nodes ever use the same (2.2; B1)."""
+"""A proposal number, ordered by number and then by node, so that no two nodes use the same one (§2.2; B1)."""
 
 NO_BALLOT: Final[Ballot] = (0, "")
 """Lower than every ballot."""
 
 DECREE: Final = 1
-"""The slot of a decree that stands alone."""
+"""The only slot of single-decree Paxos."""
 
 
 class Vote(Message, frozen=True):
-    """What was proposed for a slot at a ballot; subclasses say what. An acceptor that accepts it keeps it on disk."""
+    """A proposal for a slot at a ballot, which an acceptor persists on acceptance. Subclasses add the value."""
 
     slot: int
     ballot: Ballot
 
     @property
     def told(self) -> Value:
-        """What notes say of its value."""
+        """The value as it appears in trace notes."""
         raise NotImplementedError
 
 
 class Proposal(Vote, frozen=True):
-    """A value that was proposed."""
+    """A proposed value."""
 
     value: Value
 
     @property
     def told(self) -> Value:
-        """What notes say of its value."""
         return self.value
 
 
@@ -50,7 +49,7 @@ class Prepare(Message, frozen=True):
 
 
 class Promise(Message, frozen=True):
-    """Phase 1b: the sender accepts nothing below the ballot any more, and says what it accepted last."""
+    """Phase 1b: the sender promises to reject lower ballots, and reports its last accepted proposal."""
 
     ballot: Ballot
     accepted: Proposal | None
@@ -63,29 +62,29 @@ class Accept(Message, frozen=True):
 
 
 class Accepted(Message, frozen=True):
-    """Phase 2b: the sender has accepted what was proposed at the ballot."""
+    """Phase 2b: the sender has accepted the proposal of this ballot."""
 
     ballot: Ballot
 
 
 class Refused(Message, frozen=True):
-    """The sender has promised more than `ballot`: the proposer had better abandon it (2.2)."""
+    """The sender has promised a ballot higher than `ballot`, so the proposer should abandon it (§2.2)."""
 
     ballot: Ballot
     promised: Ballot
 
 
 class Decided(Message, frozen=True):
-    """The value is chosen (2.3)."""
+    """Announces the chosen value (§2.3)."""
 
     value: Value
 
 
 class Propose(Request, frozen=True):
-    """A client asks for its value to be chosen; the answer is the one that is."""
+    """A request to propose a value. The reply is the chosen value, which may be a different one."""
 
     value: Value
 
 
 class Learn(Request, frozen=True):
-    """A client asks what was chosen; the answer is null where the node does not know."""
+    """A request for the chosen value. The reply is null if the node has not learned it."""

@@ -1,4 +1,4 @@
-"""Multi-Paxos with the replicated key-value store: the reference. Leadership and decisions stand beside it."""
+"""The reference key-value store on Multi-Paxos. Phase 1 is in `leadership`, and phase 2 is in `decisions`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .multi_messages import AcceptedAll, Entry, Snapshot
 SNAPSHOT: Final = "snapshot"
 
 NO_TERM: Final = 0
-"""Slots have no terms: the same decision may be known at one ballot here and at another there."""
+"""The term in trace notes. Slots have no terms, because nodes may learn one decision at different ballots."""
 
 
 class ReadAtSlot(NamedTuple):
@@ -30,14 +30,14 @@ class ReadAtSlot(NamedTuple):
 
 
 class MultiPaxos(Service, Decider):
-    """A node of the replicated store. Only the leader serves clients; the others say who that is.
+    """A node of the replicated store. Only the leader serves clients; the others redirect them.
 
-    Settings: `sessions_max`, how many clients are remembered; `snapshot_every`, after how many slots a snapshot takes their
-    place.
+    Settings: `sessions_max` (the number of client sessions) and `snapshot_every` (the number of slots between
+    snapshots).
     """
 
     waiting_max: ClassVar[int] = 256
-    """How many commands, and how many reads, wait at a leader; it refuses more, since it may be cut off."""
+    """The maximum number of queued commands, and of queued reads. A leader rejects more, as it may be partitioned."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -49,18 +49,17 @@ class MultiPaxos(Service, Decider):
         self.handlers |= {Open: self.on_open, Read: self.on_read, Write: self.on_write}
 
     def step_down(self, out: Outbox) -> None:
-        """Whoever leads no longer answers no read; its clients turn to others."""
+        """Drop the pending reads. Their clients retry at other nodes."""
         self.reads.clear()
         super().step_down(out)
 
     # --- writes
 
     def on_open(self, sender: NodeId, message: Open, out: Outbox) -> None:
-        """What a client must know before its first command."""
         out.send(sender, Opened(message.msg_id, self.applied))
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
-        """3: the leader proposes a command; the answer waits until it has been applied."""
+        """Propose a command if this node is the leader. The reply is sent once it is applied (§3)."""
         if not self.understands(sender, message, out):
             return
         if self.role != LEADER or len(self.commands) >= self.waiting_max:
@@ -69,7 +68,7 @@ class MultiPaxos(Service, Decider):
             self.offer(as_command(sender, message), out)
 
     def apply(self, entry: Entry, out: Outbox) -> None:
-        """3: execute a decided command; the leader that had it decided answers the client."""
+        """Execute a decided command. The leader that proposed it replies to the client (§3)."""
         is_owed = self.role == LEADER and entry.ballot == self.current
         self.execute(entry.slot, NO_TERM, entry.command, out, is_owed=is_owed)
         if self.applied - self.forgotten >= self.snapshot_every:
@@ -80,9 +79,9 @@ class MultiPaxos(Service, Decider):
     # --- reads
 
     def on_read(self, sender: NodeId, message: Read, out: Outbox) -> None:
-        """A read waits for a round that begins after it came, and for all that earlier leaders may have answered.
+        """Queue a read until a later round confirms leadership and the writes of earlier leaders are applied.
 
-        There is no lease: that nobody else led when the read came, a majority says, once for all reads that wait.
+        There are no leases. One round confirms leadership with a majority for all waiting reads.
         """
         if self.role != LEADER or len(self.reads) >= self.waiting_max:
             self.refuse(sender, message.msg_id, out)
@@ -94,12 +93,12 @@ class MultiPaxos(Service, Decider):
         self.serve_reads(out)
 
     def begin_round(self, out: Outbox) -> None:
-        """Ask everybody whether they have promised more to somebody else."""
+        """Start a heartbeat round that confirms leadership."""
         self.round += 1
         self.assert_leadership(out)
 
     def on_accepted(self, sender: NodeId, message: AcceptedAll, out: Outbox) -> None:
-        """An answer may be the one that reads were waiting for."""
+        """Count the acceptances, then serve the reads that this reply confirms."""
         super().on_accepted(sender, message, out)
         if self.reads and self.role == LEADER:
             self.serve_reads(out)
@@ -107,11 +106,11 @@ class MultiPaxos(Service, Decider):
                 self.begin_round(out)
 
     def confirmed_round(self) -> int:
-        """The last round that a majority has answered."""
+        """Return the last round that a majority has acknowledged."""
         return sorted([self.round, *self.rounds.values()], reverse=True)[self.majority - 1]
 
     def serve_reads(self, out: Outbox) -> None:
-        """Answer the reads whose round a majority has answered, and whose slot has been applied."""
+        """Reply to the reads whose round is confirmed and whose slot is applied."""
         confirmed = self.confirmed_round()
         while self.reads and self.reads[0].round <= confirmed and self.reads[0].slot <= self.applied:
             read = self.reads.popleft()
@@ -121,11 +120,10 @@ class MultiPaxos(Service, Decider):
 
     @property
     def forgotten(self) -> int:
-        """What a snapshot stands for is not kept any more."""
         return 0 if self.snapshot is None else self.snapshot.slot
 
     def restore_acceptances(self, stored: Mapping[Key, Any]) -> None:
-        """Begin with the newer of the two snapshots that a crash may have left, and with what was accepted above it."""
+        """Recover the newer of the two snapshots, then the acceptances above it."""
         found = {turn: stored[SNAPSHOT, turn] for turn in (0, 1) if (SNAPSHOT, turn) in stored}
         if found:
             self.written[SNAPSHOT] = max(found, key=lambda turn: found[turn].slot)
@@ -133,7 +131,7 @@ class MultiPaxos(Service, Decider):
         super().restore_acceptances(stored)
 
     def compact(self, snapshot: Snapshot, note: str, out: Outbox) -> None:
-        """Paxos Made Live, 5.5: write a snapshot, and forget what it stands for; in this order, so one sync is enough."""
+        """Write a snapshot, then erase the slots it covers. In this order one sync suffices (Paxos Made Live, §5.5)."""
         out.store((SNAPSHOT, self.turn(SNAPSHOT)), snapshot)
         self.snapshot = snapshot
         for slot in [slot for slot in sorted(self.accepted) if slot <= snapshot.slot]:
@@ -144,7 +142,7 @@ class MultiPaxos(Service, Decider):
         out.note(note, snapshot.slot, NO_TERM)
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
-        """Paxos Made Live, 5.5: catch up with somebody whose log begins later than one's own ends."""
+        """Catch up from a node whose log starts after this node's log ends (Paxos Made Live, §5.5)."""
         if snapshot.slot <= self.applied:
             return
         self.store.load(snapshot.image)

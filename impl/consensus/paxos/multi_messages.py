@@ -1,6 +1,6 @@
-"""What the nodes of Multi-Paxos say to each other, and what they keep on disk.
+"""Messages and durable records of Multi-Paxos.
 
-The papers are Lamport, "Paxos Made Simple", section 3; van Renesse and Altinbuken, "Paxos Made Moderately Complex"; and
+Sources: Lamport, "Paxos Made Simple", section 3; van Renesse and Altinbuken, "Paxos Made Moderately Complex"; and
 Chandra, Griesemer and Redstone, "Paxos Made Live".
 """
 
@@ -12,13 +12,13 @@ from .messages import Ballot, Vote
 
 
 class Entry(Vote, frozen=True):
-    """A command that was proposed for a slot; None is the no-op that fills a gap (3)."""
+    """A command proposed for a slot. None is the no-op that fills a gap (§3)."""
 
     command: Command | None
 
     @property
     def told(self) -> Value:
-        """What notes say of it: the client and its number too, so that no two commands are told alike."""
+        """The command as it appears in trace notes. The client and request ID make it unique."""
         command = self.command
         if command is None:
             return None
@@ -26,21 +26,21 @@ class Entry(Vote, frozen=True):
 
 
 class Snapshot(Message, frozen=True):
-    """What stands for everything up to and including `slot` (Paxos Made Live, 5.5)."""
+    """The state after all slots up to and including `slot` (Paxos Made Live, §5.5)."""
 
     slot: int
     image: StoreImage
 
 
 class PrepareAll(Message, frozen=True):
-    """Phase 1a for all slots at once: the sender asks for promises, and for what was accepted from slot `first` on."""
+    """Phase 1a for all slots: requests a promise, and the acceptances from slot `first` on."""
 
     ballot: Ballot
     first: int
 
 
 class PromiseAll(Message, frozen=True):
-    """Phase 1b: what the sender has accepted from `first` on; a snapshot stands for what it no longer keeps of that."""
+    """Phase 1b: the sender's acceptances from `first` on, and a snapshot if it has discarded some of them."""
 
     ballot: Ballot
     accepted: tuple[Entry, ...]
@@ -48,11 +48,11 @@ class PromiseAll(Message, frozen=True):
 
 
 class AcceptAll(Message, frozen=True):
-    """Phase 2a for some slots; without any, the leader asserts itself.
+    """Phase 2a for several slots. Without entries it is a heartbeat.
 
     Attributes:
-        decided: all slots up to here are decided.
-        round: numbers the questions 'does nobody else lead?' that reads ask.
+        decided: All slots up to this one are decided.
+        round: The number of the leadership confirmation round, which reads wait for.
     """
 
     ballot: Ballot
@@ -62,7 +62,7 @@ class AcceptAll(Message, frozen=True):
 
 
 class AcceptedAll(Message, frozen=True):
-    """Phase 2b: the sender has accepted what was proposed for these slots at the ballot."""
+    """Phase 2b: the sender has accepted the proposals for these slots at this ballot."""
 
     ballot: Ballot
     slots: tuple[int, ...]
@@ -70,13 +70,13 @@ class AcceptedAll(Message, frozen=True):
 
 
 class Fetch(Message, frozen=True):
-    """A learner that missed decisions asks for those from slot `first` on."""
+    """A learner's request for the decisions from slot `first` on."""
 
     first: int
 
 
 class Chosen(Message, frozen=True):
-    """The answer to `Fetch`: decided entries, and a snapshot if some are not kept any more; `decided`: there are so many."""
+    """The reply to `Fetch`: decided entries, a snapshot if some were discarded, and the last decided slot."""
 
     entries: tuple[Entry, ...]
     snapshot: Snapshot | None

@@ -1,4 +1,4 @@
-"""Multi-Paxos with one rule broken in each: what a checker of Multi-Paxos must be able to see."""
+"""Mutants of Multi-Paxos. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -14,103 +14,93 @@ from .multi_messages import Entry
 
 
 class AcceptsBelowPromise(MultiPaxos):
-    """P1a broken: an acceptor accepts at a ballot below what it has promised."""
+    """Violates P1a: an acceptor accepts a ballot lower than its promise."""
 
-    def may_accept(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def may_accept(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class IgnoresAcceptedValue(MultiPaxos):
-    """P2c broken: a new leader fills all slots that it does not know with no-ops, whatever was accepted there."""
+    """Violates P2c: a new leader fills all unlearned slots with no-ops, ignoring accepted commands."""
 
-    def command_for(self, slot: int, found: dict[int, Entry]) -> Command | None:  # noqa: ARG002  # the rule is missing
-        """None."""
+    def command_for(self, slot: int, found: dict[int, Entry]) -> Command | None:  # noqa: ARG002  # the deliberate bug
         return None
 
 
 class SmallestAcceptedValue(MultiPaxos):
-    """P2c broken: of several commands that were accepted in a slot, a new leader takes the one at the lowest ballot."""
+    """Violates P2c: a new leader picks the accepted command with the lowest ballot in each slot."""
 
     def is_more_binding(self, entry: Entry, than: Entry) -> bool:
-        """The older."""
         return entry.ballot < than.ballot
 
 
 class PromiseNotPersisted(MultiPaxos):
-    """2.5 broken: a promise is given that is not on disk, so a crash forgets it."""
+    """Violates §2.5: promises are not persisted, so a crash loses them."""
 
     def persist_promise(self, out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 class AcceptanceNotPersisted(MultiPaxos):
-    """2.5 broken: an acceptance is answered that is not on disk, so a crash forgets it."""
+    """Violates §2.5: acceptances are not persisted, so a crash loses them."""
 
     def persist_acceptance(self, vote: Entry, out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 class MinorityDecides(MultiPaxos):
-    """2.2 broken: a command counts as chosen although one acceptor is missing for a majority."""
+    """Violates §2.2: a command is chosen with one acceptor less than a majority."""
 
     def is_chosen(self, voters: dict[NodeId, None]) -> bool:
-        """One less."""
         return len(voters) >= max(1, self.majority - 1)
 
 
 class BallotsCollide(MultiPaxos):
-    """B1 broken: ballots are numbers alone, and two leaders may use the same."""
+    """Violates B1: ballots omit the node ID, so two leaders may use the same one."""
 
     def ballot(self, number: int) -> Ballot:
-        """The number."""
         return (number, "")
 
 
 class DecidesNoOps(MultiPaxos):
-    """2.1 broken: a node takes every slot that is decided for a no-op, whatever was proposed there."""
+    """Violates §2.1: a node learns a no-op for every slot, whatever was proposed."""
 
     def decide(self, entry: Entry, out: Outbox) -> None:
-        """A no-op."""
         super().decide(Entry(entry.slot, entry.ballot, None), out)
 
 
 class ForgetsGaps(MultiPaxos):
-    """3 broken: a command is executed as soon as it is decided, although slots before it are not."""
+    """Violates §3: a decided command is executed even if earlier slots are undecided."""
 
     def next_ready(self) -> Entry | None:
-        """The lowest slot that is decided."""
         later = [slot for slot in self.chosen if slot > self.applied]
         return self.chosen[min(later)] if later else None
 
 
 class LeaderReadsWithoutQuorum(MultiPaxos):
-    """3 broken: a leader answers reads at once, although another one may have come after it."""
+    """Violates §3: a leader serves reads without confirming that it is still the leader."""
 
     def confirmed_round(self) -> int:
-        """The one that is about to begin."""
         return self.round + 1
 
 
 class ForgetfulStore(KeyValueStore):
-    """A store that takes every command for a new one."""
+    """A store that does not detect duplicate commands."""
 
-    def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Never."""
+    def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
 class NoDuplicateDetection(MultiPaxos):
-    """3 broken: a command that a client repeats, and that is decided twice, is executed twice."""
+    """Violates §3: a retried command that is decided twice is executed twice."""
 
     machine: ClassVar[type[KeyValueStore]] = ForgetfulStore
 
 
 class AnswersBeforeDecided(MultiPaxos):
-    """3 broken: the leader answers as soon as it has proposed the command."""
+    """Violates §3: the leader replies as soon as it has proposed the command."""
 
     def offer(self, command: Command, out: Outbox) -> None:
-        """Propose, and answer as if it were applied already."""
         super().offer(command, out)
         expects = command.argument[0] if isinstance(command.argument, tuple) else None
         result = self.store.get(command.key) == expects if command.action == "cas" else None
@@ -118,4 +108,3 @@ class AnswersBeforeDecided(MultiPaxos):
 
 
 MUTANTS = mutants_in(globals(), MultiPaxos)
-"""All of them."""

@@ -1,4 +1,4 @@
-"""Single-decree Paxos with one rule broken in each: what a checker of Paxos must be able to see."""
+"""Mutants of single-decree Paxos. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -10,100 +10,89 @@ from .reference import Paxos
 
 
 class AcceptsBelowPromise(Paxos):
-    """P1a broken: an acceptor accepts at a ballot below what it has promised."""
+    """Violates P1a: an acceptor accepts a ballot lower than its promise."""
 
-    def may_accept(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def may_accept(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class PromisesBackwards(Paxos):
-    """P1a broken: an acceptor promises at a ballot below what it has promised before."""
+    """Violates P1a: an acceptor promises a ballot lower than an earlier promise."""
 
-    def may_promise(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def may_promise(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class IgnoresAcceptedValue(Paxos):
-    """P2c broken: a proposer proposes its own value, whatever was accepted before."""
+    """Violates P2c: a proposer proposes its own value, ignoring accepted values."""
 
     def value_to_propose(self) -> Value:
-        """One's own."""
         return super().value_to_propose() if self.own is None else self.own.value
 
 
 class ProposesNull(Paxos):
-    """2.1 broken: a proposer that is free to choose a value proposes null, and not what it was asked to."""
+    """Violates §2.1: a proposer that may pick any value proposes null instead of the client's value."""
 
     def value_to_propose(self) -> Value:
-        """Nobody's."""
         return super().value_to_propose() if any(self.promises.values()) else None
 
 
 class SmallestAcceptedValue(Paxos):
-    """P2c broken: of several values that were accepted, a proposer takes the one at the lowest ballot."""
+    """Violates P2c: a proposer picks the accepted value with the lowest ballot."""
 
     def binding(self, found: list[Proposal]) -> Proposal:
-        """The oldest."""
         return min(found, key=lambda accepted: accepted.ballot)
 
 
 class PromiseNotPersisted(Paxos):
-    """2.5 broken: a promise is given that is not on disk, so a crash forgets it."""
+    """Violates §2.5: promises are not persisted, so a crash loses them."""
 
     def persist_promise(self, out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 class AcceptanceNotPersisted(Paxos):
-    """2.5 broken: an acceptance is answered that is not on disk, so a crash forgets it."""
+    """Violates §2.5: acceptances are not persisted, so a crash loses them."""
 
     def persist_acceptance(self, vote: Proposal, out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 class MinorityDecides(Paxos):
-    """2.2 broken: a value counts as chosen although one acceptor is missing for a majority."""
+    """Violates §2.2: a value is chosen with one acceptor less than a majority."""
 
     def is_chosen(self) -> bool:
-        """One less."""
         return len(self.acceptances) >= max(1, self.majority - 1)
 
 
 class BallotsCollide(Paxos):
-    """B1 broken: ballots are numbers alone, and two proposers may use the same."""
+    """Violates B1: ballots omit the node ID, so two proposers may use the same one."""
 
     def ballot(self, number: int) -> Ballot:
-        """The number."""
         return (number, "")
 
 
 class CountsAStalePromise(Paxos):
-    """2.2 broken: a promise or an acceptance at an earlier ballot counts for this one."""
+    """Violates §2.2: promises and acceptances of earlier ballots count for the current one."""
 
-    def is_current(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_current(self, ballot: Ballot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class AnswersBeforeDecided(Paxos):
-    """2.3 broken: a node tells its client that the value is chosen as soon as it has proposed it."""
+    """Violates §2.3: a node reports a value as chosen as soon as it has proposed it."""
 
     def on_propose(self, sender: NodeId, message: Propose, out: Outbox) -> None:
-        """Propose, and answer."""
         super().on_propose(sender, message, out)
         out.send(sender, Answer(message.msg_id, message.value))
 
 
 class NoRetransmission(Paxos):
-    """2.1 broken: each request is sent once, and a proposer waits for ever for an answer that was lost."""
+    """Violates §2.1: requests are sent only once, so a lost message blocks the proposer forever."""
 
     def ask(self, out: Outbox) -> None:
-        """Once."""
         super().ask(out)
         out.cancel_timer("retransmit")
 
 
 MUTANTS = mutants_in(globals(), Paxos)
-"""All of them."""

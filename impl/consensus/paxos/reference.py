@@ -1,4 +1,4 @@
-"""Single-decree Paxos: the reference. Each node is proposer, acceptor and learner."""
+"""The reference implementation of single-decree Paxos. Each node is a proposer, an acceptor and a learner."""
 
 from __future__ import annotations
 
@@ -29,14 +29,13 @@ PROPOSING: Final = "proposing"
 
 
 class Paxos(Acceptor[Proposal]):
-    """A node of a cluster that decides one value.
+    """A node of a cluster that chooses one value.
 
-    A node that was asked to propose tries ballot after ballot until it knows what is chosen. What it has learned it keeps
-    in memory only: after a crash, phase 1 of any ballot finds it again.
+    A proposer tries new ballots until it learns the chosen value. That value is not persisted, because phase 1 of any
+    ballot recovers it after a crash.
 
-    Settings: `retransmit_ns`, after which whoever has not answered is asked again; `back_off` (true), whether a proposer
-    whose ballot was refused waits for a random time, which doubles each time from `back_off_ns` to `back_off_max_ns` at
-    most.
+    Settings: `retransmit_ns` (the retransmission interval) and `back_off` (default true: a preempted proposer waits for
+    a random time, whose range doubles from `back_off_ns` up to `back_off_max_ns`).
     """
 
     def __init__(self, context: Context) -> None:
@@ -71,17 +70,15 @@ class Paxos(Acceptor[Proposal]):
         }
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Each type of message has its handler."""
         self.handlers[type(message)](sender, message, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Each timer has its handler."""
         self.timers[name](out)
 
     # --- clients
 
     def on_propose(self, sender: NodeId, message: Propose, out: Outbox) -> None:
-        """The first value that a node is asked for is its own; whoever asks is told what was chosen."""
+        """Propose the first value that a client submits. Every client gets the chosen value as its reply."""
         if self.decided is not None:
             out.send(sender, Answer(message.msg_id, self.decided.value))
             return
@@ -92,13 +89,13 @@ class Paxos(Acceptor[Proposal]):
             self.begin_ballot(out)
 
     def on_learn(self, sender: NodeId, message: Learn, out: Outbox) -> None:
-        """2.3: a learner says what it knows."""
+        """Reply with the learned value, if any (§2.3)."""
         out.send(sender, Answer(message.msg_id, None if self.decided is None else self.decided.value))
 
     # --- phase 1
 
     def begin_ballot(self, out: Outbox) -> None:
-        """2.2, phase 1a: choose a new ballot, and ask for promises; one's own comes first."""
+        """Run phase 1a with a new ballot, promising it locally first (§2.2)."""
         if self.decided is not None:
             return
         self.current = self.next_ballot()
@@ -109,20 +106,20 @@ class Paxos(Acceptor[Proposal]):
         self.count_promises(out)
 
     def ask(self, out: Outbox) -> None:
-        """2.1: messages may be lost, so whoever has not answered is asked again, as long as the ballot is not abandoned."""
+        """Send the current phase's request to the acceptors that have not replied, until the ballot ends (§2.1)."""
         if self.phase == IDLE:
             return
         request: Message = Prepare(self.current)
-        answered: dict[NodeId, Any] = self.promises
+        replied: dict[NodeId, Any] = self.promises
         if self.phase == PROPOSING and self.proposal is not None:
-            request, answered = Accept(self.proposal), self.acceptances
+            request, replied = Accept(self.proposal), self.acceptances
         for peer in self.others:
-            if peer not in answered:
+            if peer not in replied:
                 out.send(peer, request)
         out.set_timer("retransmit", self.retransmit_ns)
 
     def on_prepare(self, sender: NodeId, message: Prepare, out: Outbox) -> None:
-        """2.2, phase 1b: promise, and say what was accepted last; or refuse."""
+        """Promise and report the last accepted proposal, or reject the ballot (§2.2, phase 1b)."""
         if self.decided is not None:
             out.send(sender, Decided(self.decided.value))
         elif self.may_promise(message.ballot):
@@ -133,24 +130,23 @@ class Paxos(Acceptor[Proposal]):
             out.send(sender, Refused(message.ballot, self.promised))
 
     def on_promise(self, sender: NodeId, message: Promise, out: Outbox) -> None:
-        """2.2, phase 2a: collect the promises of this ballot."""
+        """Collect the promises of the current ballot (§2.2)."""
         if self.phase == PREPARING and self.is_current(message.ballot):
             self.promises[sender] = message.accepted
             self.count_promises(out)
 
     def is_current(self, ballot: Ballot) -> bool:
-        """2.2: only what answers this very ballot counts for it."""
         return ballot == self.current
 
     def count_promises(self, out: Outbox) -> None:
-        """2.2, phase 2a: with the promises of a majority, propose."""
+        """Start phase 2 if a majority has promised (§2.2)."""
         if len(self.promises) >= self.majority:
             self.propose(out)
 
     # --- phase 2
 
     def propose(self, out: Outbox) -> None:
-        """2.2, phase 2a: ask for acceptance; one's own comes first."""
+        """Run phase 2a, accepting the proposal locally first (§2.2)."""
         self.phase = PROPOSING
         self.proposal = Proposal(DECREE, self.current, self.value_to_propose())
         self.acceptances = {self.id: None}
@@ -159,7 +155,7 @@ class Paxos(Acceptor[Proposal]):
         self.count_acceptances(out)
 
     def value_to_propose(self) -> Value:
-        """P2c (B3): the value that was accepted at the highest ballot, if those who promised accepted any; else one's own."""
+        """Return the highest-ballot value that the promises report, or this node's value if there is none (P2c, B3)."""
         found = [accepted for accepted in self.promises.values() if accepted is not None]
         if found:
             return self.binding(found).value
@@ -167,11 +163,10 @@ class Paxos(Acceptor[Proposal]):
         return self.own.value
 
     def binding(self, found: list[Proposal]) -> Proposal:
-        """P2c (B3): of several, the one at the highest ballot."""
         return max(found, key=lambda accepted: accepted.ballot)
 
     def on_accept(self, sender: NodeId, message: Accept, out: Outbox) -> None:
-        """2.2, phase 2b: accept, or refuse."""
+        """Accept or reject the proposal (§2.2, phase 2b)."""
         ballot = message.proposal.ballot
         if self.decided is not None:
             out.send(sender, Decided(self.decided.value))
@@ -183,32 +178,32 @@ class Paxos(Acceptor[Proposal]):
             out.send(sender, Refused(ballot, self.promised))
 
     def on_accepted(self, sender: NodeId, message: Accepted, out: Outbox) -> None:
-        """2.3: collect the acceptances of this ballot."""
+        """Collect the acceptances of the current ballot (§2.3)."""
         if self.phase == PROPOSING and self.is_current(message.ballot):
             self.acceptances[sender] = None
             self.count_acceptances(out)
 
     def count_acceptances(self, out: Outbox) -> None:
-        """2.2, 2.3: what a majority has accepted is chosen, and the others are told so."""
+        """Learn and announce the value if a majority has accepted it (§2.2, §2.3)."""
         if self.is_chosen() and self.proposal is not None:
             self.learn(self.proposal, out)
             for peer in self.others:
                 out.send(peer, Decided(self.proposal.value))
 
     def is_chosen(self) -> bool:
-        """2.2: a value is chosen when a majority has accepted it at one ballot."""
+        """Return whether a majority has accepted the current ballot (§2.2)."""
         return len(self.acceptances) >= self.majority
 
-    # --- ballots that fail
+    # --- preempted ballots
 
-    def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """2.2: abandon a ballot that an acceptor has promised not to accept."""
+    def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+        """Abandon the ballot if an acceptor has promised a higher one (§2.2)."""
         self.hear_of(message.promised)
         if self.phase != IDLE and self.is_current(message.ballot):
             self.abandon(out)
 
     def give_way_to(self, ballot: Ballot, out: Outbox) -> None:
-        """2.2: one's own acceptor has promised more than one's own ballot; 2.4: whoever waits, waits anew for the others."""
+        """Abandon the current ballot for a higher one (§2.2), or restart the backoff if already waiting (§2.4)."""
         if self.own is None or ballot <= self.current:
             return
         if self.phase != IDLE:
@@ -217,7 +212,7 @@ class Paxos(Acceptor[Proposal]):
             self.back_off(out)
 
     def abandon(self, out: Outbox) -> None:
-        """2.4: try again, but leave others the time to finish, or two proposers may keep each other from it for ever."""
+        """Retry after a backoff. Without one, two proposers can preempt each other forever (§2.4)."""
         self.phase = IDLE
         out.cancel_timer("retransmit")
         if not self.backs_off:
@@ -227,18 +222,16 @@ class Paxos(Acceptor[Proposal]):
         self.patience_ns = min(2 * self.patience_ns, self.back_off_max_ns)
 
     def back_off(self, out: Outbox) -> None:
-        """2.4: the proposer whose time is the shortest goes first."""
         out.set_timer("back-off", self.back_off_ns + self.rng.below(self.patience_ns))
 
     # --- learning
 
-    def on_decided(self, sender: NodeId, message: Decided, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """2.3: somebody knows."""
+    def on_decided(self, sender: NodeId, message: Decided, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         if self.decided is None:
             self.learn(Proposal(DECREE, NO_BALLOT, message.value), out)
 
     def learn(self, chosen: Proposal, out: Outbox) -> None:
-        """2.3: remember what is chosen, tell whoever waits, and try no more."""
+        """Record the chosen value, reply to waiting clients and stop proposing (§2.3)."""
         self.phase = IDLE
         self.decided = chosen
         out.note("decided", DECREE, chosen.value)

@@ -1,1 +1,1 @@
-"""Raft, and the key-value store on top of it."""
+"""Raft, and a key-value store replicated with it."""

@@ -1,11 +1,11 @@
-"""`RaftNode` and `DistributedKVStore`, as the guide writes them in Go, with all their faults.
+"""A port of the guide's Go `RaftNode` and `DistributedKVStore`, including their bugs.
 
-One node is one machine with both structs. Whatever crosses machines is a message; a goroutine is a spawned task. The two
-mutexes are never held over a wait, and a task is not interrupted between two waits, so there is nothing left for them to
-do. Nothing is persisted. The guide counts log indices from 0; notes count from 1, as the paper does.
+Each node holds both structs. Calls between nodes are messages, and goroutines are spawned tasks. The two mutexes are
+omitted, because they are never held across a wait and tasks are not preempted. Nothing is persisted. Log indices start
+at 0 as in the guide, but at 1 in trace notes, as in the paper.
 
-What the guide calls and never defines has the plainest reading that its name gives: `startRaft`, `becomeLeader`,
-`RequestVote`, `sendAppendEntries` with its receiver, `getLastLogTerm`. Each says below what that is.
+The guide uses `startRaft`, `becomeLeader`, `RequestVote`, `sendAppendEntries` and its receiver, and `getLastLogTerm`
+without defining them. This port gives each the simplest meaning, which its docstring states.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ LEADER: Final = "Leader"
 
 
 class LogEntry(Message, frozen=True):
-    """`LogEntry`; `client` and `msg_id` say whose it is, for the notes alone."""
+    """`LogEntry`. `client` and `msg_id` are used only in trace notes."""
 
     term: int
     index: int
@@ -41,21 +41,21 @@ class RequestVoteRequest(Request, frozen=True):
 
 
 class RequestVoteResponse(Reply, frozen=True):
-    """What `RequestVote` returns."""
+    """The result of `RequestVote`."""
 
     term: int
     vote_granted: bool
 
 
 class AppendEntriesRequest(Request, frozen=True):
-    """What `sendAppendEntries(id, entry)` sends: the leader's term and one entry, or none for a heartbeat."""
+    """The request of `sendAppendEntries(id, entry)`: the leader's term and one entry, or none for a heartbeat."""
 
     term: int
     entry: LogEntry | None = None
 
 
 class AppendEntriesResponse(Reply, frozen=True):
-    """Whether the entry was taken."""
+    """Reports whether the entry was appended."""
 
     success: bool
 
@@ -74,7 +74,7 @@ class Get(Request, frozen=True):
 
 
 class Returned(Reply, frozen=True):
-    """What `Set` or `Get` returns without an error; 'key not found' is a value like any other."""
+    """The result of a successful `Set` or `Get`. 'key not found' is an ordinary result."""
 
     value: Value = None
 
@@ -110,7 +110,7 @@ class DistributedKVStore(SequentialNode):
         self.data: dict[Value, Value] = {}
 
     async def start(self) -> None:
-        """`startRaft`: a heartbeat ticker and an election timer, side by side. Here is the timer."""
+        """`startRaft`: spawn the heartbeat ticker, and run the election timer."""
         self.spawn(self.beat)
         while True:
             silence = self.context.clock.monotonic_ns() - self.last_heard
@@ -120,7 +120,7 @@ class DistributedKVStore(SequentialNode):
                 self.start_election()
 
     async def beat(self) -> None:
-        """The ticker in `startRaft`: a leader sends heartbeats, and has no need to wait for those of others."""
+        """Run the ticker of `startRaft`: a leader sends heartbeats and resets its own election timer."""
         while True:
             await self.sleep(self.heartbeat_interval)
             if self.state == LEADER:
@@ -129,7 +129,6 @@ class DistributedKVStore(SequentialNode):
                     self.spawn(self.send_heartbeat, peer)
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """A method call that crosses machines."""
         match message:
             case Set():
                 self.set(sender, message)
@@ -143,7 +142,7 @@ class DistributedKVStore(SequentialNode):
     # --- client operations
 
     def set(self, client: NodeId, call: Set) -> None:
-        """`Set`: only the leader takes writes; it appends the entry and returns what `replicateLogEntry` returns."""
+        """`Set`: only the leader accepts writes. It appends the entry and returns the result of `replicateLogEntry`."""
         if self.state != LEADER:
             self.out.send(client, Error(call.msg_id, Error.TEMPORARILY_UNAVAILABLE, "not leader, redirect to leader"))
             return
@@ -156,7 +155,7 @@ class DistributedKVStore(SequentialNode):
         self.out.send(client, Returned(call.msg_id))
 
     def get(self, client: NodeId, call: Get) -> None:
-        """`Get`: read the node's own map, whoever the node is."""
+        """`Get`: read the local map, in any role."""
         self.out.send(client, Returned(call.msg_id, self.data.get(call.key)))
 
     # --- replication
@@ -168,7 +167,7 @@ class DistributedKVStore(SequentialNode):
             self.spawn(self.replicate_to, peer, entry, success_count)
 
     async def replicate_to(self, peer: NodeId, entry: LogEntry, success_count: Counter) -> None:
-        """The goroutine in `replicateLogEntry`: commits at this acknowledgement, and at each one after it."""
+        """Run the goroutine of `replicateLogEntry`, which commits again at every acknowledgment past its threshold."""
         if await self.send_append_entries(peer, entry):
             self.match_index[peer] = entry.index
             success_count.count += 1
@@ -176,18 +175,18 @@ class DistributedKVStore(SequentialNode):
                 self.commit_log_entry(entry)
 
     async def send_append_entries(self, peer: NodeId, entry: LogEntry | None) -> bool:
-        """`sendAppendEntries`: call the peer once; no answer is no success."""
-        answer = await self.call(peer, AppendEntriesRequest(0, self.current_term, entry))
-        return isinstance(answer, AppendEntriesResponse) and answer.success
+        """`sendAppendEntries`: call the peer once. A timeout counts as a failure."""
+        reply = await self.call(peer, AppendEntriesRequest(0, self.current_term, entry))
+        return isinstance(reply, AppendEntriesResponse) and reply.success
 
     async def send_heartbeat(self, peer: NodeId) -> None:
-        """A call of `sendAppendEntries` without an entry; what it returns is of no interest."""
+        """Call `sendAppendEntries` without an entry, and ignore the result."""
         await self.send_append_entries(peer, None)
 
     def append_entries(self, leader: NodeId, call: AppendEntriesRequest) -> None:
-        """The receiver of `sendAppendEntries`: follow a leader whose term is not over, and take the entry.
+        """Receive `sendAppendEntries`: follow a leader whose term is not stale, and store the entry.
 
-        It goes to its index, or to the end of a log that is too short; there is nothing to check it against.
+        The entry goes to its index, or to the end if the log is shorter. There is no consistency check.
         """
         if call.term < self.current_term:
             self.out.send(leader, AppendEntriesResponse(call.msg_id, False))
@@ -201,13 +200,13 @@ class DistributedKVStore(SequentialNode):
         self.out.send(leader, AppendEntriesResponse(call.msg_id, True))
 
     def commit_log_entry(self, entry: LogEntry) -> None:
-        """`commitLogEntry`: whatever was committed before."""
+        """`commitLogEntry`: commit the entry, regardless of the current commit index."""
         self.commit_index = entry.index
         self.out.note("committed", entry.index + 1, entry.term)
         self.apply_log_entry(entry)
 
     def apply_log_entry(self, entry: LogEntry) -> None:
-        """`applyLogEntry`; nobody ever calls it on a follower."""
+        """`applyLogEntry`, which is never called on a follower."""
         self.out.note("applied", entry.index + 1, entry.term, entry.command, entry.client, entry.msg_id)
         match entry.command:
             case ("set", key, value):
@@ -218,7 +217,7 @@ class DistributedKVStore(SequentialNode):
     # --- leader election
 
     def start_election(self) -> None:
-        """`startElection`: vote for oneself in a new term, and start a goroutine for each peer."""
+        """`startElection`: vote for this node in a new term, and start a goroutine for each peer."""
         self.state = CANDIDATE
         self.current_term += 1
         self.voted_for = self.id
@@ -230,7 +229,7 @@ class DistributedKVStore(SequentialNode):
             self.spawn(self.ask_for_vote, peer, votes)
 
     async def ask_for_vote(self, peer: NodeId, votes: Counter) -> None:
-        """The goroutine in `startElection`: it asks in whatever term the node has by now, and counts a vote of any term."""
+        """Run the goroutine of `startElection`. It uses the node's current term, and counts a vote from any term."""
         total_votes = len(self.peers) + 1
         request = RequestVoteRequest(0, self.current_term, self.id, len(self.log) - 1, self.get_last_log_term())
         response = await self.call(peer, request)
@@ -244,9 +243,9 @@ class DistributedKVStore(SequentialNode):
                 self.become_leader()
 
     def request_vote(self, candidate: NodeId, call: RequestVoteRequest) -> None:
-        """`RequestVote`: one vote to a term, first come, first served.
+        """`RequestVote`: grant one vote per term, first come, first served.
 
-        The guide sends the candidate's last index and term, and nothing there says what they are for.
+        The guide sends the candidate's last log index and term, but never uses them.
         """
         if call.term > self.current_term:
             self.become_follower(call.term)
@@ -258,7 +257,7 @@ class DistributedKVStore(SequentialNode):
         self.out.send(candidate, RequestVoteResponse(call.msg_id, self.current_term, granted))
 
     def become_follower(self, term: int) -> None:
-        """What `startElection` does when it sees a higher term; in the same term only the state changes."""
+        """Step down as `startElection` does on a higher term. In the same term, only the state changes."""
         self.state = FOLLOWER
         if term > self.current_term:
             self.current_term = term
@@ -266,7 +265,7 @@ class DistributedKVStore(SequentialNode):
             self.out.note("term", term)
 
     def become_leader(self) -> None:
-        """`becomeLeader`: from now on this node is the leader of its term."""
+        """`becomeLeader`: make this node the leader of its term."""
         if self.state != LEADER:
             self.out.note("leads", self.current_term)
         self.state = LEADER
@@ -277,9 +276,9 @@ class DistributedKVStore(SequentialNode):
 
 
 class CallingClient:
-    """Calls `Set` and `Get`; it takes 'redirect to leader' for the advice to call the next node. A call is made once.
+    """A client that calls `Set` and `Get`, and tries the next node on 'redirect to leader'. It never resends a call.
 
-    Actions: get, put. Settings: `heartbeat_ns`, its pause when it has asked every node.
+    Actions: get, put. Settings: `heartbeat_ns` (the pause after trying every node).
     """
 
     def __init__(self, context: Context) -> None:
@@ -291,7 +290,7 @@ class CallingClient:
         self.refusals = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Call the node that was asked for, else the one that answered last."""
+        """Call the invocation's node, or else the last target."""
         self.invocation = invocation
         self.target = invocation.node or self.target
         self.refusals = 0
@@ -306,8 +305,7 @@ class CallingClient:
         else:
             out.send(self.target, Set(self.msg_id, invocation.key, invocation.argument))
 
-    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # msg_id says it
-        """What the call returned."""
+    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # msg_id identifies it
         match message:
             case Returned(in_reply_to=self.msg_id):
                 out.complete("ok", message.value)
@@ -315,7 +313,7 @@ class CallingClient:
                 self.redirect(out)
 
     def redirect(self, out: ClientOutbox) -> None:
-        """Call the next node; after a whole round, pause first."""
+        """Call the next node, after a pause if all nodes have been tried."""
         self.target = self.nodes[(self.nodes.index(self.target) + 1) % len(self.nodes)]
         self.refusals += 1
         if self.refusals % len(self.nodes):
@@ -324,5 +322,4 @@ class CallingClient:
             out.set_timer("pause", self.pause_ns)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
-        """The pause is over."""
         self.call(out)

@@ -1,4 +1,4 @@
-"""Who leads: terms, votes and elections (§5.1, §5.2, §5.4.1), and what keeps a cluster from needless ones (thesis, 9.6)."""
+"""Raft leader election: terms and votes (§5.1, §5.2, §5.4.1), and pre-vote (thesis, 9.6)."""
 
 from __future__ import annotations
 
@@ -16,12 +16,11 @@ LEADER: Final = "leader"
 
 
 class Voter(Stable):
-    """A node as far as elections go.
+    """The election logic of a Raft node.
 
-    Settings: `election_min_ns` and `election_max_ns`, between which each election timeout is drawn; `heartbeat_ns`, after
-    which whoever has not answered is asked again; `pre_vote` (on), whether a node asks around before it disturbs anybody
-    with a new term; `check_quorum` (on), whether a leader without a majority resigns, and those who hear from a leader
-    ignore candidates.
+    Settings: `election_min_ns` and `election_max_ns` (the range of election timeouts), `heartbeat_ns` (the
+    retransmission interval), `pre_vote` (default on: poll the peers before incrementing the term) and `check_quorum`
+    (default on: a leader without a majority steps down, and nodes with a live leader ignore candidates).
     """
 
     def __init__(self, context: Context) -> None:
@@ -52,7 +51,7 @@ class Voter(Stable):
             "votes": self.ask_again,
         }
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
         """Start as a follower (§5.2)."""
@@ -60,24 +59,22 @@ class Voter(Stable):
         self.draw_patience(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Each type of message has its handler."""
         self.handlers[type(message)](sender, message, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Each timer has its handler."""
         self.timers[name](out)
 
     # --- terms
 
     def adopt(self, term: int, out: Outbox) -> None:
-        """§5.1: whoever sees a higher term takes it over, and is a follower."""
+        """Adopt a higher term and become a follower (§5.1)."""
         self.term, self.voted = term, None
         self.persist_ballot(out)
         out.note("term", term)
         self.step_down(out)
 
     def step_down(self, out: Outbox) -> None:
-        """§5.1: a candidate or a leader whose term is over becomes a follower."""
+        """Become a follower (§5.1)."""
         if self.role == LEADER:
             self.draw_patience(out)
         self.role = FOLLOWER
@@ -85,31 +82,31 @@ class Voter(Stable):
         self.promises.clear()
         self.votes.clear()
 
-    # --- patience
+    # --- election timeouts
 
     def draw_patience(self, out: Outbox) -> None:
-        """§5.2: election timeouts are random, so that few nodes stand at the same time."""
+        """Draw a new random election timeout, which makes split votes rare (§5.2)."""
         self.patience_ns = self.timeout_ns + self.rng.below(self.timeout_spread)
         self.await_leader(out)
 
     def await_leader(self, out: Outbox) -> None:
-        """§5.2: without a sign of life from a leader for an election timeout, a node begins an election."""
+        """Restart the election timer (§5.2)."""
         out.cancel_timer("silence")
         out.set_timer("election", self.patience_ns)
 
     def on_silence(self, out: Outbox) -> None:
-        """Thesis, 4.2.3: for the smallest election timeout a node believes in its leader; then the random part begins."""
+        """Forget the leader after the minimum election timeout, then wait out the random remainder (thesis, 4.2.3)."""
         self.leader = None
         out.set_timer("election", self.patience_ns - self.timeout_ns)
 
     def hears_a_leader(self) -> bool:
-        """Thesis, 4.2.3: whether one believes in a leader; in oneself only when one would notice that nobody answers."""
+        """Return whether there is a live leader (thesis, 4.2.3). A leader counts itself only with `check_quorum`."""
         return self.leader is not None and (self.role != LEADER or self.check_quorum)
 
-    # --- standing for election
+    # --- candidates
 
     def on_election_timeout(self, out: Outbox) -> None:
-        """§5.2: stand for election; thesis, 9.6: but first ask whether anybody would vote for oneself."""
+        """Start an election (§5.2), or first a pre-vote (thesis, 9.6)."""
         if not self.may_stand():
             return
         if self.pre_vote:
@@ -118,21 +115,21 @@ class Voter(Stable):
             self.start_election(out)
 
     def may_stand(self) -> bool:
-        """Thesis, 4.2.2: whoever has been removed stands to let all know of it, until that is committed; others wait."""
+        """Allow members to be candidates, and removed members until their removal is committed (thesis, 4.2.2)."""
         if self.is_member:
             return True
         was_member = any(self.id in each.members for each in self.configurations)
         return was_member and self.configurations[-1].log_index > self.commit_index
 
     def ask_around(self, out: Outbox) -> None:
-        """Thesis, 9.6: ask for promises. Those that came before stay good; so do votes, which may still decide the election."""
+        """Start a pre-vote (thesis, 9.6). Earlier pre-votes stay valid, and earlier votes may still win the election."""
         self.role = PRE_CANDIDATE
         self.promises.add(self.id)
         self.ask_all(out)
         self.count_promises(out)
 
     def start_election(self, out: Outbox) -> None:
-        """§5.2: increment the term, vote for oneself, ask all others; if nothing comes of it in time, begin again."""
+        """Increment the term, vote for this node and request votes (§5.2)."""
         self.role = CANDIDATE
         self.term += 1
         self.vote_for(self.id, out)
@@ -144,18 +141,18 @@ class Voter(Stable):
         self.count_votes(out)
 
     def ask_all(self, out: Outbox) -> None:
-        """§5.2: ask all others, and give them an election timeout."""
+        """Request votes or pre-votes from all peers, and restart the election timer (§5.2)."""
         self.leader = None
         self.answered = {self.id}
         self.draw_patience(out)
         self.ask_again(out)
 
     def ask_again(self, out: Outbox) -> None:
-        """§5.2, §5.5: ask in parallel, and ask again whoever has not answered, as long as one stands."""
+        """Send the request to the peers that have not replied, while this node is a candidate (§5.2, §5.5)."""
         if self.role not in {PRE_CANDIDATE, CANDIDATE}:
             return
-        question = RequestVote if self.role == CANDIDATE else RequestPreVote
-        request = question(self.term_stood_for, self.log.last_index, self.log.last_term)
+        request_type = RequestVote if self.role == CANDIDATE else RequestPreVote
+        request = request_type(self.term_stood_for, self.log.last_index, self.log.last_term)
         for peer in self.others:
             if peer not in self.answered:
                 out.send(peer, request)
@@ -163,25 +160,24 @@ class Voter(Stable):
 
     @property
     def term_stood_for(self) -> int:
-        """The term of a candidate; of a pre-candidate the one after that."""
+        """The term to request votes for: the current one for a candidate, and the next for a pre-candidate."""
         return self.term if self.role == CANDIDATE else self.term + 1
 
     def count_promises(self, out: Outbox) -> None:
-        """Thesis, 9.6: the promises of a majority make a candidate."""
+        """Start an election if a majority has granted pre-votes (thesis, 9.6)."""
         if self.are_majority(self.promises):
             self.start_election(out)
 
     def count_votes(self, out: Outbox) -> None:
-        """§5.2: the votes of a majority make a leader."""
+        """Become the leader if a majority has voted for this node (§5.2)."""
         if self.are_majority(self.votes):
             self.lead(out)
 
     def are_majority(self, nodes: set[NodeId]) -> bool:
-        """§5.2: whether these are a majority of the members in force."""
+        """Return whether `nodes` include a majority of the current configuration (§5.2)."""
         return len(nodes.intersection(self.members)) >= self.majority
 
     def lead(self, out: Outbox) -> None:
-        """§5.2: the election is won."""
         self.role = LEADER
         self.leader = self.id
         self.promises.clear()
@@ -192,12 +188,12 @@ class Voter(Stable):
     # --- pre-votes
 
     def on_request_pre_vote(self, sender: NodeId, message: RequestPreVote, out: Outbox) -> None:
-        """Thesis, 9.6: say whether one would vote for it; nothing changes by that."""
+        """Reply whether this node would grant its vote, without changing any state (thesis, 9.6)."""
         granted = message.term > self.term and self.is_as_fresh(message) and not self.hears_a_leader()
         out.send(sender, PreVote(self.term, message.term, granted))
 
     def on_pre_vote(self, sender: NodeId, message: PreVote, out: Outbox) -> None:
-        """Thesis, 9.6: collect promises for the next term; whoever is behind learns the term."""
+        """Collect pre-votes for the next term, or adopt the sender's higher term (thesis, 9.6)."""
         if message.term > self.term:
             self.adopt(message.term, out)
         elif self.role == PRE_CANDIDATE and message.asked == self.term + 1:
@@ -211,12 +207,12 @@ class Voter(Stable):
     # --- votes
 
     def vote_for(self, candidate: NodeId, out: Outbox) -> None:
-        """§5.2, figure 2: a vote is on disk before it is given."""
+        """Persist a vote before it is sent (§5.2, figure 2)."""
         self.voted = candidate
         self.persist_ballot(out)
 
     def on_request_vote(self, sender: NodeId, message: RequestVote, out: Outbox) -> None:
-        """Figure 2, RequestVote RPC: grant the vote, or do not."""
+        """Handle the RequestVote RPC (figure 2)."""
         if self.is_disruptive(message):
             return
         if message.term > self.term:
@@ -230,19 +226,19 @@ class Voter(Stable):
             out.note("voted", self.term, sender)
 
     def is_disruptive(self, message: RequestVote) -> bool:
-        """Thesis, 4.2.3: while one hears from a leader, a candidate (one that was removed, perhaps) is ignored."""
+        """Return whether to ignore a candidate, such as a removed node, because a leader is live (thesis, 4.2.3)."""
         return self.check_quorum and message.term > self.term and self.hears_a_leader()
 
     def is_free_for(self, candidate: NodeId) -> bool:
-        """§5.2: one vote to a term, first come, first served."""
+        """Allow one vote per term, first come, first served (§5.2)."""
         return self.voted is None or self.voted == candidate
 
     def is_as_fresh(self, message: RequestVote | RequestPreVote) -> bool:
-        """§5.4.1: the candidate's log is at least as up-to-date as one's own."""
+        """Return whether the candidate's log is at least as up-to-date as this node's (§5.4.1)."""
         return (message.last_log_term, message.last_log_index) >= (self.log.last_term, self.log.last_index)
 
     def on_vote(self, sender: NodeId, message: Vote, out: Outbox) -> None:
-        """§5.2: collect the votes of this term."""
+        """Collect the votes of the current term (§5.2)."""
         if message.term > self.term:
             self.adopt(message.term, out)
         elif self.votes and self.is_current(message):
@@ -253,5 +249,5 @@ class Voter(Stable):
                 self.count_votes(out)
 
     def is_current(self, message: Vote) -> bool:
-        """§5.1: an answer from an earlier term is ignored."""
+        """Return whether the reply is from the current term (§5.1)."""
         return message.term == self.term

@@ -1,4 +1,4 @@
-"""A log whose beginning may have given way to a snapshot (§5.3, §7)."""
+"""The Raft log, whose prefix may have been replaced by a snapshot (§5.3, §7)."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from .messages import Entry
 
 
 class RaftEntries:
-    """The entries above `base`, by the indices of the paper, which count from 1.
+    """The log entries after `base`, indexed from 1 as in the paper.
 
     Attributes:
-        base: a snapshot stands for everything up to here; 0: for nothing.
-        entries: what stands at `base` (of which only the term counts), and all that follow it.
-        last_index: of the last entry; `base` where there is none.
+        base: The last index covered by the snapshot, or 0 if there is none.
+        entries: A placeholder with the term of the entry at `base`, followed by the later entries.
+        last_index: The index of the last entry, or `base` if there is none.
     """
 
     __slots__ = ("base", "entries", "last_index")
@@ -31,20 +31,19 @@ class RaftEntries:
         return self.entries[-1].term
 
     def holds(self, index: int, term: int) -> bool:
-        """Whether the entry at this index, or what a snapshot has in its place, is of this term."""
+        """Return whether the entry at `index`, which may be the snapshot's last, has this term."""
         return self.base <= index <= self.last_index and self.entries[index - self.base].term == term
 
     def extend(self, entries: Iterable[Entry]) -> None:
-        """Put entries at the end."""
         self.entries.extend(entries)
         self.last_index = self.base + len(self.entries) - 1
 
     def truncate(self, first: int) -> None:
-        """Take away the entry at this index, and all that follow it."""
+        """Remove the entries from index `first` on."""
         del self.entries[first - self.base :]
         self.last_index = first - 1
 
     def compact(self, index: int) -> None:
-        """Forget everything up to this index, except its term."""
+        """Discard the entries up to `index`, keeping only the term of the last one."""
         self.entries = [Entry(self[index].term), *self.entries[index - self.base + 1 :]]
         self.base = index

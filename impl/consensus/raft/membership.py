@@ -1,4 +1,4 @@
-"""How a cluster gets other members, one at a time (thesis, chapter 4)."""
+"""Raft membership changes, one server at a time (thesis, chapter 4)."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ JOIN: Final = "join"
 LEAVE: Final = "leave"
 
 ROUNDS_MAX: Final = 10
-"""A node that needs more rounds than these to catch up is too slow to be a member (thesis, 4.2.1)."""
+"""The maximum number of catch-up rounds. A node that needs more is too slow to join (thesis, 4.2.1)."""
 
 
 class CatchUp:
-    """A node on its way to become a member; it gets the log, and has no vote (thesis, 4.2.1).
+    """The state of a joining node, which receives the log but does not vote yet (thesis, 4.2.1).
 
     Attributes:
-        node: its name.
-        goal: the end of the log when the present round began; the round ends when the node has come that far.
-        beats: for how many heartbeats the round has lasted.
-        rounds: how many have ended.
+        node: The node's name.
+        goal: The last log index when the current round began. The round ends when the node reaches it.
+        beats: The duration of the current round in heartbeats.
+        rounds: The number of completed rounds.
     """
 
     __slots__ = ("beats", "goal", "node", "rounds")
@@ -37,9 +37,9 @@ class CatchUp:
 
 
 class Reconfigurer(Compactor, ABC):
-    """A node that can change the members of its cluster.
+    """The membership logic of a Raft node.
 
-    An operator is answered when the change that it asked for is committed; one change is under way at a time.
+    Only one change is in progress at a time. The operator gets a reply once its change is committed.
     """
 
     def __init__(self, context: Context) -> None:
@@ -48,10 +48,10 @@ class Reconfigurer(Compactor, ABC):
         self.operators: dict[NodeId, int] = {}
         self.handlers[Change] = self.on_change
 
-    # --- a change is asked for
+    # --- requesting a change
 
     def on_change(self, sender: NodeId, message: Change, out: Outbox) -> None:
-        """Thesis, 4.1: the leader takes a change in when it may, and answers when it is committed."""
+        """Start a change if this node is the leader and a change is allowed (thesis, 4.1)."""
         if message.action not in {JOIN, LEAVE}:
             out.send(sender, Error(message.msg_id, Error.MALFORMED_REQUEST, f"no change: {message.action}"))
         elif self.role != LEADER:
@@ -71,28 +71,28 @@ class Reconfigurer(Compactor, ABC):
 
     @abstractmethod
     def refuse(self, client: NodeId, msg_id: int, out: Outbox) -> None:
-        """Tell who leads."""
+        """Redirect the client to the leader."""
 
     def is_under_way(self, message: Change) -> bool:
-        """Whether the change is in the log already, committed or not, or the node catches up in order to join."""
+        """Return whether the change is already in the log, committed or not, or its node is catching up."""
         if self.newcomer is not None:
             return message.action == JOIN and message.node == self.newcomer.node
         return (message.action == JOIN) == (message.node in self.members)
 
     def may_change(self) -> bool:
-        """Thesis, 4.1: one change at a time, and none before an entry of the leader's own term is committed.
+        """Allow one change at a time, and none before the leader commits an entry of its term (thesis, 4.1).
 
-        Two majorities overlap only when the configurations differ by one node; and what a leader finds in its log may be a
-        configuration that others have replaced (the rule that was found missing in 2015).
+        Majorities overlap only if the configurations differ by one node, and a new leader's latest configuration may
+        have been replaced on other nodes. The second rule was found to be missing in 2015.
         """
         return self.newcomer is None and self.is_settled() and self.commit_index >= self.no_op_index
 
     def is_settled(self) -> bool:
-        """Whether the configuration in force is committed."""
+        """Return whether the current configuration is committed."""
         return self.configurations[-1].log_index <= self.commit_index
 
     def begin(self, message: Change, out: Outbox) -> None:
-        """Thesis, 4.2.1: whoever joins catches up first; whoever leaves is out with the next entry."""
+        """Start the catch-up of a joining node, or append a configuration without a leaving one (thesis, 4.2.1)."""
         if message.action == JOIN:
             self.newcomer = CatchUp(message.node, self.log.last_index)
             self.survey()
@@ -101,17 +101,17 @@ class Reconfigurer(Compactor, ABC):
             self.change_to([member for member in self.members if member != message.node], out)
 
     def change_to(self, members: Sequence[NodeId], out: Outbox) -> None:
-        """Thesis, 4.1: a configuration is an entry like any other."""
+        """Append a configuration entry (thesis, 4.1)."""
         self.propose(Entry(self.term, None, tuple(members)), out)
 
     # --- catching up
 
     def followers(self) -> Sequence[NodeId]:
-        """Thesis, 4.2.1: a node that catches up gets entries, too."""
+        """Include a node that is catching up (thesis, 4.2.1)."""
         return self.others if self.newcomer is None else (*self.others, self.newcomer.node)
 
     def on_heartbeat(self, out: Outbox) -> None:
-        """Thesis, 4.2.1: see how the newcomer does; nobody waits for a node that does not answer."""
+        """Check the joining node's progress, and abort the change if it is unresponsive (thesis, 4.2.1)."""
         super().on_heartbeat(out)
         newcomer = self.newcomer
         if newcomer is None:
@@ -124,7 +124,7 @@ class Reconfigurer(Compactor, ABC):
             self.give_up(out)
 
     def end_round(self, newcomer: CatchUp, out: Outbox) -> None:
-        """Thesis, 4.2.1: who gets all that a round began with within an election timeout is fast enough for a member."""
+        """Add the node if it finished this round within an election timeout, or else retry or abort (thesis, 4.2.1)."""
         newcomer.rounds += 1
         if newcomer.beats * self.heartbeat_ns <= self.timeout_ns:
             self.newcomer = None
@@ -135,17 +135,17 @@ class Reconfigurer(Compactor, ABC):
             self.give_up(out)
 
     def give_up(self, out: Outbox) -> None:
-        """Thesis, 4.2.1: the newcomer is unavailable, or too slow."""
+        """Abort the change because the joining node is unavailable or too slow (thesis, 4.2.1)."""
         self.newcomer = None
         self.survey()
         for operator, msg_id in self.operators.items():
             out.send(operator, Error(msg_id, Error.TEMPORARILY_UNAVAILABLE, "the node does not keep up"))
         self.operators.clear()
 
-    # --- a change is committed
+    # --- committing a change
 
     def commit(self, index: int, out: Outbox) -> None:
-        """Thesis, 4.2.2: a leader that is no member resigns when that is committed, and not earlier."""
+        """Commit, and step down once this leader's own removal is committed (thesis, 4.2.2)."""
         super().commit(index, out)
         if self.role != LEADER:
             return
@@ -155,14 +155,14 @@ class Reconfigurer(Compactor, ABC):
             self.step_down(out)
 
     def answer_operators(self, out: Outbox) -> None:
-        """Tell those who asked for it that the change is committed."""
+        """Reply to the waiting operators if the change is committed."""
         if self.newcomer is None and self.is_settled():
             for operator, msg_id in self.operators.items():
                 out.send(operator, Answer(msg_id))
             self.operators.clear()
 
     def step_down(self, out: Outbox) -> None:
-        """§5.1: whoever is deposed changes nothing; operators turn to others."""
+        """Drop the change in progress. Its operators retry at other nodes (§5.1)."""
         self.newcomer = None
         self.operators.clear()
         super().step_down(out)

@@ -1,7 +1,7 @@
-"""What the nodes of a Raft cluster say to each other, and what they keep on disk.
+"""Messages and durable records of Raft.
 
-The paper is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", figure 2; the
-thesis is Ongaro, "Consensus: Bridging Theory and Practice".
+Sections and figures refer to Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended
+Version)". "Thesis" refers to Ongaro, "Consensus: Bridging Theory and Practice".
 """
 
 from __future__ import annotations
@@ -11,10 +11,9 @@ from ..messages import Command, StoreImage, Told
 
 
 class Entry(Message, frozen=True):
-    """A log entry: the term in which a leader received it, and the command.
+    """A log entry: a command and the term in which a leader received it.
 
-    Without a command it is a leader's no-op (§8), or, with `members`, the configuration that holds from here on (thesis,
-    4.1).
+    An entry without a command is a leader's no-op (§8) or, if it has `members`, a new configuration (thesis, 4.1).
     """
 
     term: int
@@ -23,14 +22,14 @@ class Entry(Message, frozen=True):
 
     @property
     def told(self) -> Told:
-        """What notes say of its command."""
+        """The command as it appears in trace notes."""
         return None if self.command is None else self.command.told
 
 
 class Ballot(Message, frozen=True):
-    """What a node has on disk about elections: its term, and whom it voted for in it.
+    """A node's durable election state: `currentTerm` and `votedFor`.
 
-    Ballots are numbered, and written to two places in turn, so that a torn write leaves the one before.
+    Records are numbered and alternate between two keys, so that a torn write leaves the previous one intact.
     """
 
     number: int
@@ -39,9 +38,9 @@ class Ballot(Message, frozen=True):
 
 
 class Snapshot(Message, frozen=True):
-    """What stands for the log up to and including `index`, whose entry is of `term` (§7; thesis, 5.1).
+    """A snapshot of the log up to and including `index`, whose entry has `term` (§7; thesis, 5.1).
 
-    The configuration that holds there comes from the entry at `members_index`; 0: the cluster was set up with it.
+    `members` is the configuration at that point, from the entry at `members_index` (0 for the initial one).
     """
 
     index: int
@@ -52,7 +51,7 @@ class Snapshot(Message, frozen=True):
 
 
 class RequestPreVote(Message, frozen=True):
-    """The sender asks who would vote for it, if it stood for election in this term (thesis, 9.6)."""
+    """Asks whether the receiver would vote for the sender in `term` (thesis, 9.6)."""
 
     term: int
     last_log_index: int
@@ -60,7 +59,7 @@ class RequestPreVote(Message, frozen=True):
 
 
 class PreVote(Message, frozen=True):
-    """The answer to the `RequestPreVote` for the term `asked`; `term` is the voter's own."""
+    """The reply to a `RequestPreVote` for the term `asked`. `term` is the voter's current term."""
 
     term: int
     asked: int
@@ -68,7 +67,7 @@ class PreVote(Message, frozen=True):
 
 
 class RequestVote(Message, frozen=True):
-    """A candidate, the sender, asks for a vote (§5.2), and says how fresh its log is (§5.4.1)."""
+    """A candidate's request for a vote (§5.2), with the position of its last log entry (§5.4.1)."""
 
     term: int
     last_log_index: int
@@ -76,16 +75,16 @@ class RequestVote(Message, frozen=True):
 
 
 class Vote(Message, frozen=True):
-    """The answer to `RequestVote`."""
+    """The reply to `RequestVote`."""
 
     term: int
     granted: bool
 
 
 class AppendEntries(Message, frozen=True):
-    """A leader, the sender, replicates entries, or asserts its leadership with none (§5.2, §5.3).
+    """A leader's request to replicate entries, or a heartbeat if there are none (§5.2, §5.3).
 
-    `round` numbers the questions 'am I still the leader?' that reads ask (thesis, 6.4).
+    `round` is the number of the leadership confirmation round, which reads wait for (thesis, 6.4).
     """
 
     term: int
@@ -97,9 +96,9 @@ class AppendEntries(Message, frozen=True):
 
 
 class Appended(Message, frozen=True):
-    """The answer to `AppendEntries`, with its `round`.
+    """The reply to `AppendEntries`, which echoes its `round`.
 
-    With `success`, the logs agree up to `index`. Without it they may agree up to there, and certainly not further on.
+    If `success` is true, the logs match up to `index`. Otherwise they match at most up to `index`.
     """
 
     term: int
@@ -109,7 +108,7 @@ class Appended(Message, frozen=True):
 
 
 class InstallSnapshot(Message, frozen=True):
-    """A leader, the sender, sends what stands for entries that it no longer has (§7); answered with `Appended`."""
+    """A leader's snapshot for a follower that needs compacted entries (§7). The reply is `Appended`."""
 
     term: int
     snapshot: Snapshot
@@ -117,7 +116,7 @@ class InstallSnapshot(Message, frozen=True):
 
 
 class Change(Request, frozen=True):
-    """An operator asks for a node to become a member (`join`), or to be one no longer (`leave`; thesis, 4.1)."""
+    """An operator's request to add (`join`) or remove (`leave`) a member (thesis, 4.1)."""
 
     action: str
     node: NodeId

@@ -1,7 +1,7 @@
-"""Raft with one rule broken in each: what a checker of Raft must be able to see.
+"""Mutants of Raft. Each breaks one rule, which a claim must detect.
 
-Where another rule hides what is broken, `masked_by` names a Raft that does without that rule, and is not wrong by itself:
-both together show it.
+If another rule hides a mutant's bug, `masked_by` names a mask: a correct Raft without that rule. The bug shows when the
+two are combined.
 """
 
 from __future__ import annotations
@@ -21,29 +21,27 @@ from .reference import Raft
 from .replication import Replicator
 from .stable import MembersFrom
 
-# --- what hides mutants
+# --- masks
 
 
 class WithoutNoOp(Raft):
-    """A new leader asserts itself with an empty message; what came before waits for the first command."""
+    """A new leader sends a heartbeat instead of a no-op, so earlier entries commit only with its first command."""
 
     def assert_leadership(self, out: Outbox) -> None:
-        """A heartbeat."""
         for peer, progress in self.progress.items():
             self.send_entries(peer, progress, out)
 
 
 class WithoutPreVote(Raft):
-    """A node stands for election without asking around."""
+    """A node starts an election without a pre-vote."""
 
     def on_election_timeout(self, out: Outbox) -> None:
-        """At once."""
         if self.may_stand():
             self.start_election(out)
 
 
 class WithoutCheckQuorum(Raft):
-    """A leader that hears from nobody goes on leading."""
+    """A leader does not step down when it loses contact with a majority."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -51,11 +49,11 @@ class WithoutCheckQuorum(Raft):
 
 
 class RecountsCommitment(Raft):
-    """A leader recounts what is committed at every answer; as long as match indices only grow, that only grows."""
+    """A leader recomputes its commit index at every reply, which is safe as long as match indices only grow."""
 
     def advance_commit_index(self, out: Outbox) -> None:
-        """What a majority has stored, whether that is more or less; a change of members makes it another majority."""
         super().advance_commit_index(out)
+        # Skipped during a membership change, which changes the majority.
         index = self.reached_by_majority(self.log.last_index, [each.match_index for each in self.voters])
         if self.no_op_index <= index < self.commit_index and self.is_settled():
             self.commit_index = index
@@ -66,46 +64,41 @@ class RecountsCommitment(Raft):
 
 
 class VoteNotPersisted(Raft):
-    """§5.2 broken: the vote is not on disk, so a node that crashes may vote again in the same term."""
+    """Violates §5.2: votes are not persisted, so a node may vote twice in a term after a crash."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutPreVote,)
 
     def next_ballot(self) -> Ballot:
-        """Without the vote."""
         return Ballot(self.ballot.number + 1, self.term, None)
 
 
 class VotesTwice(Raft):
-    """§5.2 broken: whoever asks for a vote gets it, the second candidate of a term, too."""
+    """Violates §5.2: a node votes for every candidate of a term."""
 
-    def is_free_for(self, candidate: NodeId) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_free_for(self, candidate: NodeId) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class CountsAStaleGrant(Raft):
-    """§5.1 broken: a vote that was granted for an earlier term counts for this one."""
+    """Violates §5.1: a vote from an earlier term counts for the current one."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutPreVote,)
 
-    def is_current(self, message: Vote) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_current(self, message: Vote) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NoLogFreshnessCheck(Raft):
-    """§5.4.1 broken: a candidate gets votes although its log lacks committed entries."""
+    """Violates §5.4.1: a candidate gets votes even if its log lacks committed entries."""
 
-    def is_as_fresh(self, message: RequestVote | RequestPreVote) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_as_fresh(self, message: RequestVote | RequestPreVote) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NeverTimesOut(Raft):
-    """§5.2 broken: a node with anything in its log waits for a leader for ever."""
+    """Violates §5.2: a node with a non-empty log never starts an election."""
 
     def on_election_timeout(self, out: Outbox) -> None:
-        """Only in an empty cluster."""
         if self.log.last_index == 0:
             super().on_election_timeout(out)
 
@@ -114,36 +107,32 @@ class NeverTimesOut(Raft):
 
 
 class AcceptsStaleLeader(Raft):
-    """§5.1 broken: a follower obeys a leader whose term is over."""
+    """Violates §5.1: a follower accepts entries from a leader with a stale term."""
 
-    def is_stale(self, term: int) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Never."""
+    def is_stale(self, term: int) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
 class LeaderTruncates(Raft):
-    """§5.3 broken: a leader puts a command in the place of its last entry while that is not committed."""
+    """Violates §5.3: a leader overwrites its last uncommitted entry with a new command."""
 
     def propose(self, entry: Entry, out: Outbox) -> None:
-        """Make room, then append."""
         if entry.command is not None and self.commit_index < self.log.last_index:
             self.truncate(self.log.last_index, out)
         super().propose(entry, out)
 
 
 class NoConsistencyCheck(Raft):
-    """§5.3 broken: a follower takes entries wherever they fit, and does not ask whether what comes before them agrees."""
+    """Violates §5.3: a follower appends entries without checking the term of the preceding entry."""
 
     def is_consistent(self, message: AppendEntries) -> bool:
-        """As soon as there is something before them."""
         return message.prev_log_index <= self.log.last_index
 
 
 class TruncatesMatchingEntries(Raft):
-    """§5.3 broken: a follower deletes what it has already, so an old message that comes late takes newer entries away."""
+    """Violates §5.3: a follower truncates matching entries, so a delayed message deletes newer ones."""
 
     def merge(self, first: int, entries: Sequence[Entry], out: Outbox) -> None:
-        """Put the entries in the place of everything from there on."""
         known = max(0, self.log.base + 1 - first)
         if first + known <= self.log.last_index:
             self.truncate(first + known, out)
@@ -151,32 +140,30 @@ class TruncatesMatchingEntries(Raft):
 
 
 class LogNotPersisted(Raft):
-    """Figure 2 broken: entries are acknowledged that are not on disk."""
+    """Violates figure 2: entries are acknowledged without being persisted."""
 
     def persist_entries(self, first: int, entries: Iterable[Entry], out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 class NoRetransmission(Raft):
-    """§5.3 broken: each entry is sent once, and whoever did not get it never will."""
+    """Violates §5.3: each entry is sent only once, so a follower that misses it never gets it."""
 
     def probe(self, progress: FollowerProgress, next_index: int) -> None:
-        """Never."""
+        """Do nothing."""
 
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
-        """Send, and take it for received."""
         progress.is_probed = False
         super().send_entries(peer, progress, out)
         progress.under_way.clear()
 
 
 class MatchIndexGoesBack(Raft):
-    """§5.3 broken: a leader takes the index of any answer for the match index, that of an overtaken one, too."""
+    """Violates §5.3: a delayed reply lowers the leader's match index for a follower."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (RecountsCommitment,)
 
     def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
-        """Forget what was known."""
         if index < progress.match_index:
             progress.match_index = index
             self.advance_commit_index(out)
@@ -184,37 +171,33 @@ class MatchIndexGoesBack(Raft):
 
 
 class CountsWhatIsUnderWay(Raft):
-    """§5.3 broken: an answer to one message counts for all that were sent."""
+    """Violates §5.3: a reply to one message acknowledges all messages in flight."""
 
     def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
-        """As far as anything was sent."""
         return super().go_on(progress, max(index, progress.next_index - 1), out)
 
 
 class CommitsOldTermByCounting(Raft):
-    """§5.4.2 broken (figure 8): entries of earlier terms are committed as soon as a majority has them."""
+    """Violates §5.4.2 (figure 8): entries of earlier terms are committed by counting replicas."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutNoOp,)
 
-    def is_committable(self, index: int) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_committable(self, index: int) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class AppliesBeforeCommit(Raft):
-    """§5.3 broken: a node applies what is in its log, whether it is committed or not."""
+    """Violates §5.3: a node applies entries before they are committed."""
 
     def append(self, entries: Sequence[Entry], out: Outbox) -> None:
-        """Append and apply."""
         super().append(entries, out)
         self.apply_up_to(self.log.last_index, out)
 
 
 class AppliesTwice(Raft):
-    """§5.3 broken: each entry is applied twice."""
+    """Violates §5.3: each entry is applied twice."""
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
-        """Apply, and apply again."""
         super().apply(index, entry, out)
         super().apply(index, entry, out)
 
@@ -223,74 +206,67 @@ class AppliesTwice(Raft):
 
 
 class ForgetfulStore(KeyValueStore):
-    """A store that takes every command for a new one."""
+    """A store that does not detect duplicate commands."""
 
-    def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Never."""
+    def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
 class NoDuplicateDetection(Raft):
-    """§8 broken: a command that a client repeats is executed again."""
+    """Violates §8: a retried command is executed again."""
 
     machine: ClassVar[type[KeyValueStore]] = ForgetfulStore
 
 
 class ReadsLocalState(Raft):
-    """§8 broken: any node answers reads at once from what it has applied."""
+    """Violates §8: any node serves reads immediately from its local state."""
 
     def on_read(self, sender: NodeId, message: Read, out: Outbox) -> None:
-        """Answer."""
         out.send(sender, Answer(message.msg_id, self.store.get(message.key)))
 
 
 class ReadsCache(Raft):
-    """§8 broken: a leader answers reads from a cache that writes do not touch."""
+    """Violates §8: a leader serves reads from a cache that writes do not invalidate."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.cache: dict[Value, Value] = {}
 
     def look_up(self, read: PendingRead) -> Value:
-        """What was read there first."""
         return self.cache.setdefault(read.key, super().look_up(read))
 
 
 class LeaderReadsWithoutQuorum(Raft):
-    """Thesis, 6.4 broken: a leader answers reads without asking whether it is deposed."""
+    """Violates thesis 6.4: a leader serves reads without confirming that it is still the leader."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutCheckQuorum,)
 
     def confirmed_round(self) -> int:
-        """Whatever was asked."""
         return self.round
 
 
 class Hasty(Raft):
-    """What mutants share that answer a command before it is committed."""
+    """Base class of the mutants that reply to a command before it is committed."""
 
     def answer_at_once(self, command: Command, out: Outbox) -> None:
-        """Answer for the last entry of the log, as if it were applied already."""
         expects = command.argument[0] if isinstance(command.argument, tuple) else None
         result = self.store.get(command.key) == expects if command.action == "cas" else None
         self.answer(self.log.last_index, self.log.last_term, command, Outcome(result), out)
 
 
 class AnswersBeforeCommit(Hasty):
-    """§5.3 broken: the leader answers as soon as the command is in its own log."""
+    """Violates §5.3: the leader replies as soon as the command is in its own log."""
 
     def propose(self, entry: Entry, out: Outbox) -> None:
-        """Append, and answer."""
         super().propose(entry, out)
         if entry.command is not None:
             self.answer_at_once(entry.command, out)
 
 
 class FollowerAccepts(Hasty):
-    """§8 broken: a follower takes a command into its own log, and answers it."""
+    """Violates §8: a follower appends a command to its own log and acknowledges it."""
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
-        """Do as if one were the leader."""
         if self.role == LEADER:
             super().on_write(sender, message, out)
             return
@@ -303,74 +279,67 @@ class FollowerAccepts(Hasty):
 
 
 class SessionlessStore(KeyValueStore):
-    """A store whose image is what it stores."""
+    """A store whose snapshots omit the sessions."""
 
     def image(self) -> StoreImage:
-        """Without sessions."""
         return StoreImage(super().image().data)
 
 
 class SnapshotDropsSessions(Raft):
-    """Thesis, 6.3 broken: a snapshot does not hold the sessions, so a command may be executed again after it."""
+    """Violates thesis 6.3: snapshots omit the sessions, so a command may be executed again."""
 
     machine: ClassVar[type[KeyValueStore]] = SessionlessStore
 
 
 class SnapshotDropsMembership(Raft):
-    """§7 broken: whoever goes by a snapshot goes by the members that the cluster was set up with."""
+    """Violates §7: restoring a snapshot reverts to the initial configuration."""
 
-    def configuration_of(self, snapshot: Snapshot) -> MembersFrom:  # noqa: ARG002  # the rule is what is missing
-        """The first one."""
+    def configuration_of(self, snapshot: Snapshot) -> MembersFrom:  # noqa: ARG002  # the deliberate bug
         return MembersFrom(0, self.founders)
 
 
 class CompactsUncommitted(Raft):
-    """§7 broken: a snapshot stands for the whole log, committed or not."""
+    """Violates §7: a snapshot includes uncommitted entries."""
 
     def compact(self, out: Outbox) -> None:
-        """Take it all for committed."""
         Replicator.commit(self, self.log.last_index, out)
         super().compact(out)
 
 
 class InstallsOldSnapshots(Raft):
-    """§7 broken: a snapshot that comes late takes a follower back."""
+    """Violates §7: a delayed snapshot rolls a follower back."""
 
-    def is_news(self, snapshot: Snapshot) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_news(self, snapshot: Snapshot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NeverInstallsSnapshots(Raft):
-    """§7 broken: whoever needs entries that are gone gets nothing."""
+    """Violates §7: a follower that needs compacted entries never gets a snapshot."""
 
     def send_snapshot(self, peer: NodeId, out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 # --- membership
 
 
 class MembershipWithoutCommit(Raft):
-    """Thesis, 4.1 broken: a change is made when it is in the leader's log, and the next one begins: two majorities need not meet."""
+    """Violates thesis 4.1: a change starts before the previous one commits, so majorities may not overlap."""
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutCheckQuorum,)
 
     def is_settled(self) -> bool:
-        """Always."""
         return True
 
 
 class RemovedLeaderCountsItself(Raft):
-    """Thesis, 4.2.2 broken: a leader that is no member is part of the majorities."""
+    """Violates thesis 4.2.2: a removed leader counts itself toward majorities."""
 
     def counts_itself(self) -> bool:
-        """Always."""
         return True
 
 
 MASKS = (WithoutNoOp, WithoutPreVote, WithoutCheckQuorum, RecountsCommitment)
-"""What hides mutants, each rule switched off."""
+"""Correct variants of Raft, each without one rule that hides a mutant."""
 
 MUTANTS = mutants_in(globals(), Raft, but=(*MASKS, Hasty))
-"""All of them."""

@@ -1,4 +1,4 @@
-"""Whoever changes the members of a cluster (thesis, chapter 4)."""
+"""The client that changes the membership of a Raft cluster (thesis, chapter 4)."""
 
 from __future__ import annotations
 
@@ -9,17 +9,15 @@ from .messages import Change
 
 
 class RaftOperator(LeaderSeeker):
-    """Actions: join, leave (argument: a node). `ok` when the change is committed, or had been before.
+    """Actions: join, leave (argument: a node). They complete `ok` once the change is committed, or if it already was.
 
-    While the leader has another change under way it asks again. A change that can never be made ends `fail`.
+    The client retries while another change is in progress. An impossible change completes `fail`.
     """
 
     def first_request(self) -> Request:
-        """The change."""
         return Change(self.next_id(), self.invocation.action, str(self.invocation.argument))
 
     def on_reply(self, sender: NodeId, message: Reply, out: ClientOutbox) -> None:
-        """Ask again, or end the operation."""
         match message:
             case Answer():
                 self.end(out)

@@ -1,4 +1,4 @@
-"""What a leader knows of its followers, and what waits for them."""
+"""A Raft leader's volatile state: replication progress and pending reads."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from ...node import NodeId, Value
 
 
 class FollowerProgress:
-    """What a leader knows of one follower (figure 2, 'volatile state on leaders'; thesis, 10.2).
+    """The replication state of one follower (figure 2, "volatile state on leaders"; thesis, 10.2).
 
-    A leader that does not know where the logs part *probes*: one message at a time. After the first success it sends
-    entries as they come, as if all that it has sent had arrived.
+    Until the leader knows where the logs diverge, it *probes* with one message at a time. After the first success it
+    pipelines entries, assuming that earlier messages will arrive.
 
     Attributes:
-        next_index: the next entry to send.
-        match_index: up to here the logs are known to agree.
-        round: the newest round that the follower has answered.
-        is_probed: whether only one message may be under way.
-        is_awaited: whether a message is under way whose answer will say something new.
-        under_way: the last index of each message with entries that was sent ahead, and not answered yet.
-        silence: how many heartbeats it has not answered.
+        next_index: The index of the next entry to send.
+        match_index: The last index at which the logs are known to match.
+        round: The latest round that the follower has acknowledged.
+        is_probed: Whether only one message may be in flight.
+        is_awaited: Whether a message is in flight whose reply will carry new information.
+        in_flight: The last index of each pipelined message that is not yet acknowledged.
+        silence: The number of heartbeats since the follower's last reply.
     """
 
     __slots__ = ("is_awaited", "is_probed", "match_index", "next_index", "round", "silence", "under_way")

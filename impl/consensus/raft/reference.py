@@ -1,7 +1,7 @@
-"""Raft with its key-value store: the reference (§8; thesis, chapter 6).
+"""The reference key-value store on Raft (§8; thesis, chapter 6).
 
-Each file beside this one adds an idea to a node: what it keeps (`stable`), who leads (`election`), how logs become the same
-(`replication`) and stay short (`snapshots`), and who the members are (`membership`).
+The node is built from a chain of subclasses, one per module: durable state (`stable`), leader election (`election`),
+log replication (`replication`), log compaction (`snapshots`) and membership changes (`membership`).
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from .progress import PendingRead
 
 
 class Raft(Service, Reconfigurer):
-    """A node of the replicated store. Only the leader serves clients; the others say who that is.
+    """A node of the replicated store. Only the leader serves clients; the others redirect them.
 
-    Settings: `sessions_max`, how many clients are remembered.
+    Settings: `sessions_max` (the number of client sessions).
     """
 
     def __init__(self, context: Context) -> None:
@@ -28,26 +28,24 @@ class Raft(Service, Reconfigurer):
         self.handlers |= {Open: self.on_open, Read: self.on_read, Write: self.on_write}
 
     def image(self) -> StoreImage:
-        """§7: the store, and what it knows of its clients."""
         return self.store.image()
 
     def load(self, image: StoreImage) -> None:
-        """§7: the store as it was when the snapshot was taken."""
         self.store.load(image)
 
     def step_down(self, out: Outbox) -> None:
-        """Thesis, 6.4: whoever is deposed answers no read; its clients turn to others."""
+        """Drop the pending reads. Their clients retry at other nodes (thesis, 6.4)."""
         self.reads.clear()
         super().step_down(out)
 
     # --- writes
 
     def on_open(self, sender: NodeId, message: Open, out: Outbox) -> None:
-        """Thesis, 6.3: what a client must know before its first command."""
+        """Send the commit index that a client needs before its first command (thesis, 6.3)."""
         out.send(sender, Opened(message.msg_id, self.commit_index))
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
-        """§5.3: the leader takes a command into its log; the answer waits until it has been applied."""
+        """Append a command if this node is the leader. The reply is sent once it is applied (§5.3)."""
         if not self.understands(sender, message, out):
             return
         if self.role != LEADER:
@@ -56,14 +54,14 @@ class Raft(Service, Reconfigurer):
             self.propose(Entry(self.term, as_command(sender, message)), out)
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
-        """§5.3: execute a committed command; the leader that took it answers its client."""
+        """Execute a committed command. The leader that appended it replies to the client (§5.3)."""
         is_owed = self.role == LEADER and entry.term == self.term
         self.execute(index, entry.term, entry.command, out, is_owed=is_owed)
 
     # --- reads
 
     def on_read(self, sender: NodeId, message: Read, out: Outbox) -> None:
-        """Thesis, 6.4: note the commit index, though at least the own no-op's, and ask all whether one still leads."""
+        """Record the read index, which is at least that of the leader's no-op, and confirm leadership (thesis, 6.4)."""
         if self.role != LEADER:
             self.refuse(sender, message.msg_id, out)
             return
@@ -74,16 +72,16 @@ class Raft(Service, Reconfigurer):
         self.serve_reads(out)
 
     def serve_reads(self, out: Outbox) -> None:
-        """Thesis, 6.4: answer the reads whose round a majority has answered, and whose entry has been applied."""
+        """Reply to the reads whose round is confirmed and whose read index is applied (thesis, 6.4)."""
         confirmed = self.confirmed_round()
         while self.reads and self.reads[0].round <= confirmed and self.reads[0].log_index <= self.last_applied:
             read = self.reads.popleft()
             out.send(read.client, Answer(read.msg_id, self.look_up(read)))
 
     def look_up(self, read: PendingRead) -> Value:
-        """What a read returns."""
+        """Return the result of a read."""
         return self.store.get(read.key)
 
     def confirmed_round(self) -> int:
-        """Thesis, 6.4: a majority that has answered a round knew no later leader when the round began."""
+        """Return the last round acknowledged by a majority. No newer leader existed when it began (thesis, 6.4)."""
         return self.reached_by_majority(self.round, [each.round for each in self.voters])

@@ -1,4 +1,4 @@
-"""How the leader's log becomes everybody's: consistency check, back-off, pipelining, commitment (§5.3, §5.4.2)."""
+"""Raft log replication: the consistency check, backoff, pipelining and commitment (§5.3, §5.4.2)."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from .progress import FollowerProgress, PendingRead
 
 
 class Replicator(Voter, ABC):
-    """A node that replicates a log.
+    """The replication logic of a Raft node.
 
-    Settings: `heartbeat_ns`, after which a leader asserts itself; `batch_max` (64), how many entries go into one message;
-    `window` (8), how many messages with entries may be under way to one follower.
+    Settings: `heartbeat_ns` (the heartbeat interval), `batch_max` (entries per message, default 64) and `window`
+    (messages with entries in flight per follower, default 8).
     """
 
     def __init__(self, context: Context) -> None:
@@ -34,10 +34,10 @@ class Replicator(Voter, ABC):
         self.handlers |= {AppendEntries: self.on_append_entries, Appended: self.on_appended}
         self.timers["heartbeat"] = self.on_heartbeat
 
-    # --- a leader speaks
+    # --- the leader sends
 
     def lead(self, out: Outbox) -> None:
-        """§5.2, §8: a new leader asserts itself; from its no-op on, it knows what is committed."""
+        """Start replicating. The leader knows the commit index once its no-op is committed (§5.2, §8)."""
         super().lead(out)
         self.no_op_index = self.log.last_index + 1
         self.progress = {}
@@ -46,83 +46,83 @@ class Replicator(Voter, ABC):
         self.assert_leadership(out)
 
     def assert_leadership(self, out: Outbox) -> None:
-        """§8: the commitment of a no-op commits all that came before."""
+        """Append a no-op, whose commitment commits all earlier entries (§8)."""
         self.propose(Entry(self.term), out)
 
     def step_down(self, out: Outbox) -> None:
-        """§5.1: whoever leads no longer asserts nothing."""
         if self.role == LEADER:
             out.cancel_timer("heartbeat")
         super().step_down(out)
 
     def survey(self) -> None:
-        """Thesis, 4.1: replicate to the members in force, from the end of the log where nothing is known."""
+        """Track the current members, and start new ones at the end of the log (thesis, 4.1)."""
         next_index = self.log.last_index + 1
         self.progress = {peer: self.progress.get(peer) or FollowerProgress(next_index) for peer in self.followers()}
         self.voters = [self.progress[peer] for peer in self.others]
 
     def followers(self) -> Sequence[NodeId]:
-        """Whom entries are sent to."""
+        """Return the nodes that receive entries."""
         return self.others
 
     def reconfigure(self, out: Outbox) -> None:
-        """Thesis, 4.1: a leader replicates to the members of the new configuration as soon as it is in its log."""
+        """Replicate to a new configuration as soon as it is in the log (thesis, 4.1)."""
         super().reconfigure(out)
         if self.role == LEADER:
             self.survey()
 
     def propose(self, entry: Entry, out: Outbox) -> None:
-        """§5.3: append an entry to one's own log, then replicate it in parallel."""
+        """Append an entry to the local log and replicate it (§5.3)."""
         self.append((entry,), out)
         self.replicate(out)
         self.advance_commit_index(out)
 
     def replicate(self, out: Outbox) -> None:
-        """§5.3: tell every follower what is new, as far as there is room; answers will call for the rest."""
+        """Send new entries to each follower, as far as its window allows. Replies trigger the rest (§5.3)."""
         for peer, progress in self.progress.items():
             self.feed(peer, progress, out)
 
     def feed(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
-        """Thesis, 10.2.2: send what the follower lacks; if that is nothing, but a round waits for it, ask."""
+        """Send the entries that the follower is missing, or a heartbeat if a round waits for it (thesis, 10.2.2)."""
         while progress.next_index <= self.log.last_index and self.has_room(progress):
             self.send_entries(peer, progress, out)
         if progress.round < self.round and not progress.is_awaited:
             self.send_entries(peer, progress, out)
 
     def has_room(self, progress: FollowerProgress) -> bool:
-        """Thesis, 10.2.2: whether one more message with entries may be under way."""
+        """Return whether another message with entries may be in flight (thesis, 10.2.2)."""
         return not progress.is_awaited if progress.is_probed else len(progress.under_way) < self.window
 
     def on_heartbeat(self, out: Outbox) -> None:
-        """§5.2: prevent elections; and for ever ask a silent follower how far its log agrees, to go on from there."""
-        is_anybody_silent = False
+        """Send heartbeats, probe unresponsive followers, and step down if there is no quorum (§5.2)."""
+        is_any_silent = False
         for peer, progress in self.progress.items():
             progress.silence += 1
             if progress.silence > 1:
-                is_anybody_silent = True
+                is_any_silent = True
                 if not progress.is_probed:
                     self.probe(progress, progress.match_index + 1)
             self.send_heartbeat(peer, progress, out)
         out.set_timer("heartbeat", self.heartbeat_ns)
-        if is_anybody_silent and not self.has_quorum():
+        if is_any_silent and not self.has_quorum():
             self.step_down(out)
 
     def has_quorum(self) -> bool:
-        """Thesis, 6.2: a leader that has not heard from a majority for an election timeout is one no longer.
+        """Return whether a majority has replied recently (thesis, 6.2).
 
-        Two of the largest, in fact: on a slow network answers come late, and every election makes them later.
+        The limit is twice the maximum election timeout, because replies are late on a slow network and each election
+        delays them further.
         """
         heard = sum(each.silence <= self.silence_max for each in self.voters) + self.counts_itself()
         return heard >= self.majority or not self.check_quorum
 
     def probe(self, progress: FollowerProgress, next_index: int) -> None:
-        """Thesis, 10.2.2: take nothing for granted any more."""
+        """Stop pipelining, and probe from `next_index` (thesis, 10.2.2)."""
         progress.next_index = next_index
         progress.is_probed = True
         progress.under_way.clear()
 
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
-        """§5.3: the next entries, with index and term of the one before them."""
+        """Send the next batch, with the index and term of the preceding entry (§5.3)."""
         log, first = self.log, progress.next_index
         at = first - log.base
         if at < 1 or first > log.last_index:
@@ -137,10 +137,10 @@ class Replicator(Voter, ABC):
         out.send(peer, AppendEntries(self.term, first - 1, term_before, entries, self.commit_index, self.round))
 
     def send_heartbeat(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
-        """§5.2: assert leadership, without entries; or with a snapshot, where the log begins later than they would.
+        """Send a heartbeat (§5.2), or a snapshot if the follower's next entry has been compacted.
 
-        Entries that were lost go out again only when the follower has answered: on a link that is narrow, what is sent
-        again and again is in its own way.
+        Lost entries are resent only after the follower replies, because repeated retransmission would congest a slow
+        link.
         """
         last, at = progress.next_index - 1, progress.next_index - self.log.base
         if at < 1:
@@ -155,12 +155,12 @@ class Replicator(Voter, ABC):
 
     @abstractmethod
     def send_snapshot(self, peer: NodeId, out: Outbox) -> None:
-        """§7: the follower needs entries that are gone."""
+        """Send the snapshot to a follower that needs compacted entries (§7)."""
 
-    # --- a follower answers
+    # --- a follower replies
 
     def on_append_entries(self, sender: NodeId, message: AppendEntries, out: Outbox) -> None:
-        """Figure 2, AppendEntries RPC."""
+        """Handle the AppendEntries RPC (figure 2)."""
         if self.is_stale(message.term):
             out.send(sender, Appended(self.term, False, 0, message.round))
             return
@@ -177,11 +177,11 @@ class Replicator(Voter, ABC):
         out.send(sender, Appended(self.term, True, last_new, message.round))
 
     def is_stale(self, term: int) -> bool:
-        """§5.1: a request with a term that is over is rejected."""
+        """Return whether a request is from an earlier term and must be rejected (§5.1)."""
         return term < self.term
 
     def follow(self, leader: NodeId, term: int, out: Outbox) -> None:
-        """§5.2: recognise the leader of the term, and wait again: at first as long as all do."""
+        """Recognize the leader of `term`, and restart the timer with the minimum election timeout (§5.2)."""
         if term > self.term:
             self.adopt(term, out)
         elif self.role != FOLLOWER:
@@ -192,12 +192,12 @@ class Replicator(Voter, ABC):
         out.set_timer("silence", self.timeout_ns)
 
     def is_consistent(self, message: AppendEntries) -> bool:
-        """§5.3: the log holds the entry before the new ones, with the same term; what a snapshot stands for is agreed."""
+        """Return whether the log contains the preceding entry (§5.3). Entries in the snapshot always match."""
         log, at = self.log, message.prev_log_index - self.log.base
         return at < 0 or (message.prev_log_index <= log.last_index and log.entries[at].term == message.prev_log_term)
 
     def last_agreeable(self, index: int) -> int:
-        """§5.3: for a log that is too short, its end; otherwise what comes before all entries of the conflicting term."""
+        """Return the end of the log if it is too short, or else the last index before the conflicting term (§5.3)."""
         log = self.log
         if index > log.last_index:
             return log.last_index
@@ -207,7 +207,7 @@ class Replicator(Voter, ABC):
         return index
 
     def merge(self, first: int, entries: Sequence[Entry], out: Outbox) -> None:
-        """§5.3: skip what the log has already; where it conflicts, the leader's entries replace it."""
+        """Append the entries, skipping those already present and truncating the log at a conflict (§5.3)."""
         log = self.log
         for index, entry in enumerate(entries, first):
             if index > log.last_index:
@@ -218,22 +218,22 @@ class Replicator(Voter, ABC):
                 self.append(entries[index - first :], out)
                 return
 
-    # --- a leader listens
+    # --- the leader receives replies
 
     def on_appended(self, sender: NodeId, message: Appended, out: Outbox) -> None:
-        """§5.3: learn how far the follower's log agrees; go back where it does not; go on where there is more."""
+        """Update the follower's progress, then back off or send more entries (§5.3)."""
         if message.term > self.term:
             self.adopt(message.term, out)
         progress = self.progress.get(sender)
         if self.role != LEADER or message.term < self.term or progress is None:
             return
         progress.silence = 0
-        is_news = message.round > progress.round
-        if is_news:
+        is_new = message.round > progress.round
+        if is_new:
             progress.round = message.round
         if self.go_on(progress, message.index, out) if message.success else self.back_off(progress, message.index):
-            is_news = True
-        if is_news:
+            is_new = True
+        if is_new:
             progress.is_awaited = False
             if self.role == LEADER and (progress.next_index <= self.log.last_index or progress.round < self.round):
                 self.feed(sender, progress, out)
@@ -241,14 +241,14 @@ class Replicator(Voter, ABC):
                 self.serve_reads(out)
 
     def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
-        """§5.3: the logs agree up to this index; answers whether that is new.
+        """Record that the logs match up to `index`, and return whether that is new information (§5.3).
 
-        An answer that was overtaken says nothing new, nor does a copy: it calls for no further message, since on a network
-        that repeats messages each would breed others.
+        A delayed or duplicate reply must not trigger another message, or messages would multiply on a network that
+        duplicates them.
         """
-        is_news, progress.is_probed = progress.is_probed, False
+        is_new, progress.is_probed = progress.is_probed, False
         if index > progress.match_index:
-            is_news = True
+            is_new = True
             progress.match_index = index
             under_way = progress.under_way
             while under_way and under_way[0] <= index:
@@ -256,42 +256,42 @@ class Replicator(Voter, ABC):
             if progress.next_index <= index:
                 progress.next_index = index + 1
             self.advance_commit_index(out)
-        return is_news
+        return is_new
 
     def back_off(self, progress: FollowerProgress, index: int) -> bool:
-        """§5.3: try from an earlier entry, though never from one that is known to agree; answers whether there is one.
+        """Lower the next index, but not to a known match, and return whether it decreased (§5.3).
 
-        Otherwise the refusal was overtaken, or the follower has lost what it had, and only a heartbeat asks again.
+        If it did not, the rejection is stale or the follower has lost entries, and only the next heartbeat retries.
         """
         tried = progress.next_index
         self.probe(progress, max(progress.match_index, min(index, tried - 1)) + 1)
         return progress.next_index < tried
 
     def advance_commit_index(self, out: Outbox) -> None:
-        """§5.3, §5.4.2: what a majority has stored is committed, if it is of the leader's own term."""
+        """Commit the highest index stored on a majority, if its entry is from the current term (§5.3, §5.4.2)."""
         index = self.reached_by_majority(self.log.last_index, [each.match_index for each in self.voters])
         if index > self.commit_index and self.is_committable(index):
             self.commit(index, out)
 
     def reached_by_majority(self, own: int, others: list[int]) -> int:
-        """The largest number that a majority of the members has reached; one that has none is reached by nobody."""
+        """Return the largest value that a majority of the members has reached."""
         if self.counts_itself():
             others.append(own)
         others.sort(reverse=True)
         return others[self.majority - 1]
 
     def counts_itself(self) -> bool:
-        """Thesis, 4.2.2: a leader that removes itself is no part of the majorities."""
+        """Return whether the leader counts toward majorities, which a removed leader does not (thesis, 4.2.2)."""
         return self.is_member
 
     def is_committable(self, index: int) -> bool:
-        """§5.4.2: entries of earlier terms are committed by those that follow, never by counting."""
+        """Allow only entries of the current term to be committed by counting replicas (§5.4.2)."""
         return self.log[index].term == self.term
 
     # --- commitment
 
     def commit(self, index: int, out: Outbox) -> None:
-        """§5.3: apply what is committed, in the order of the log."""
+        """Advance the commit index, and apply the newly committed entries in order (§5.3)."""
         if index <= self.commit_index:
             return
         self.commit_index = index
@@ -299,15 +299,15 @@ class Replicator(Voter, ABC):
         self.apply_up_to(index, out)
 
     def apply_up_to(self, index: int, out: Outbox) -> None:
-        """Figure 2: while `commitIndex > lastApplied`, apply the next entry."""
+        """Apply entries until `lastApplied` reaches `index` (figure 2)."""
         while self.last_applied < index:
             self.last_applied += 1
             self.apply(self.last_applied, self.log[self.last_applied], out)
 
     @abstractmethod
     def serve_reads(self, out: Outbox) -> None:
-        """Thesis, 6.4: an answer may be the one that reads were waiting for."""
+        """Serve the pending reads that have become ready (thesis, 6.4)."""
 
     @abstractmethod
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
-        """Hand one committed entry to the state machine."""
+        """Apply one committed entry to the state machine."""

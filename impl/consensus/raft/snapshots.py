@@ -1,4 +1,4 @@
-"""How a log stays short: snapshots, taken by every node for itself and sent to those that are too far behind (§7)."""
+"""Raft log compaction: each node takes its own snapshots, and the leader sends them to lagging followers (§7)."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from .replication import Replicator
 
 
 class Compactor(Replicator, ABC):
-    """A node whose log gives way to snapshots.
+    """The snapshot logic of a Raft node.
 
-    Settings: `snapshot_every` (0), after how many applied entries a snapshot is taken; 0: never.
+    Settings: `snapshot_every` (the number of applied entries between snapshots; the default 0 disables them).
     """
 
     def __init__(self, context: Context) -> None:
@@ -21,40 +21,40 @@ class Compactor(Replicator, ABC):
         self.snapshot_every: int = context.settings.get("snapshot_every", 0)
         self.handlers[InstallSnapshot] = self.on_install_snapshot
 
-    # --- what the state machine must be able to do
+    # --- the state machine's interface
 
     @abstractmethod
     def image(self) -> StoreImage:
-        """The state of the machine."""
+        """Return the state of the state machine."""
 
     @abstractmethod
     def load(self, image: StoreImage) -> None:
-        """Go on from this state."""
+        """Restore the state machine from `image`."""
 
-    # --- taking one
+    # --- taking snapshots
 
     def commit(self, index: int, out: Outbox) -> None:
-        """§7: when enough has been applied, take a snapshot."""
+        """Commit, and take a snapshot if enough entries have been applied (§7)."""
         super().commit(index, out)
         if 0 < self.snapshot_every <= self.last_applied - self.snapshot.index:
             self.compact(out)
 
     def compact(self, out: Outbox) -> None:
-        """§7: the snapshot stands for everything that has been applied."""
+        """Replace all applied entries with a snapshot (§7)."""
         index = self.last_applied
         members_index, members = self.configuration_at(index)
         snapshot = Snapshot(index, self.log[index].term, members_index, members, self.image())
         self.give_way(snapshot, out)
         out.note("compacted", snapshot.index, snapshot.term)
 
-    # --- sending and installing one
+    # --- sending and installing snapshots
 
     def send_snapshot(self, peer: NodeId, out: Outbox) -> None:
-        """§7, figure 13: in one message, and again at each heartbeat until it is answered."""
+        """Send the snapshot in one message. Each heartbeat resends it until it is acknowledged (§7, figure 13)."""
         out.send(peer, InstallSnapshot(self.term, self.snapshot, self.round))
 
     def on_install_snapshot(self, sender: NodeId, message: InstallSnapshot, out: Outbox) -> None:
-        """Figure 13, InstallSnapshot RPC: the logs agree up to its index then."""
+        """Handle the InstallSnapshot RPC (figure 13). Afterward the logs match up to the snapshot's index."""
         if self.is_stale(message.term):
             out.send(sender, Appended(self.term, False, 0, message.round))
             return
@@ -63,7 +63,7 @@ class Compactor(Replicator, ABC):
         out.send(sender, Appended(self.term, True, message.snapshot.index, message.round))
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
-        """Figure 13: take over the state, and keep the entries that go on from there."""
+        """Load the snapshot, and keep any log entries that follow it (figure 13)."""
         if not self.is_news(snapshot):
             return
         self.give_way(snapshot, out)
@@ -72,5 +72,5 @@ class Compactor(Replicator, ABC):
         out.note("installed", snapshot.index, snapshot.term)
 
     def is_news(self, snapshot: Snapshot) -> bool:
-        """§7: whoever knows as much already keeps what it has."""
+        """Return whether the snapshot is ahead of this node's commit index (§7)."""
         return snapshot.index > self.commit_index

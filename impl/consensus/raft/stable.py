@@ -1,8 +1,7 @@
-"""What a node keeps on disk, and the configuration that it reads from there (figure 2; §6, §7; thesis, 4.1).
+"""A Raft node's durable state, and the configuration derived from it (figure 2; §6, §7; thesis, 4.1).
 
-A crash may leave the key that was being written unreadable. So whatever replaces something is written beside it, and the
-old is erased when the new is durable: ballots and snapshots take turns between two keys, and an index of the log is empty
-when an entry is written there.
+A crash may corrupt the key being written, so no live record is overwritten in place. Ballots and snapshots alternate
+between two keys, and a log index is erased before a new entry is written to it.
 """
 
 from __future__ import annotations
@@ -16,16 +15,16 @@ from .messages import Ballot, Entry, Snapshot
 
 
 class MembersFrom(NamedTuple):
-    """The members from the entry at this index on; 0: those that the cluster was set up with."""
+    """The configuration from the entry at `log_index` on. Index 0 is the initial configuration."""
 
     log_index: int
     members: tuple[NodeId, ...]
 
 
 class Stable:
-    """A node as far as its disk goes.
+    """The durable state of a Raft node.
 
-    A node that is no member waits: for a log that makes it one.
+    A node that is not a member stays passive until it receives a configuration that includes it.
     """
 
     def __init__(self, context: Context) -> None:
@@ -44,7 +43,7 @@ class Stable:
         self.go_by(self.configurations[-1])
 
     def on_start(self, out: Outbox) -> None:
-        """Say what is there again after a crash, and clear away what a crash kept from being erased."""
+        """Record the recovered state in the trace, and finish any erasures that a crash interrupted."""
         if self.leftovers:
             self.vacate(self.leftovers, out)
         if self.ballot.number:
@@ -54,19 +53,19 @@ class Stable:
     # --- term and vote
 
     def persist_ballot(self, out: Outbox) -> None:
-        """Figure 2: `currentTerm` and `votedFor` are on stable storage before any message says so."""
+        """Persist `currentTerm` and `votedFor` before any message depends on them (figure 2)."""
         self.ballot = self.next_ballot()
         out.store(("ballot", self.ballot.number % 2), self.ballot)
         out.sync()
 
     def next_ballot(self) -> Ballot:
-        """Figure 2: a node that has lost its vote would vote again."""
+        """Return the next durable record. It includes the vote, or the node could vote again after a crash."""
         return Ballot(self.ballot.number + 1, self.term, self.voted)
 
     # --- the log
 
     def restored_log(self, stored: Mapping[Key, Any]) -> RaftEntries:
-        """Figure 2: the log survives a crash; what is above a snapshot only if it goes on from there (§7)."""
+        """Recover the log (figure 2). Entries after the snapshot are kept only if they continue from it (§7)."""
         snapshot = self.snapshot
         log = RaftEntries(snapshot.index, snapshot.term)
         replaced = stored.get(("log", snapshot.index))
@@ -76,7 +75,7 @@ class Stable:
         return log
 
     def append(self, entries: Sequence[Entry], out: Outbox) -> None:
-        """§5.3, figure 2: entries are on disk before anybody is answered. A configuration holds as soon as it is there."""
+        """Append and persist entries before any reply (§5.3, figure 2). A configuration takes effect immediately."""
         first = self.log.last_index + 1
         self.log.extend(entries)
         self.persist_entries(first, entries, out)
@@ -88,12 +87,11 @@ class Stable:
                 self.reconfigure(out)
 
     def persist_entries(self, first: int, entries: Iterable[Entry], out: Outbox) -> None:
-        """Figure 2: `log[]` is on stable storage before any message says so."""
         for index, entry in enumerate(entries, first):
             out.store(("log", index), entry)
 
     def truncate(self, first: int, out: Outbox) -> None:
-        """§5.3: delete a conflicting entry and all that follow it; a configuration among them gives way to the one before."""
+        """Delete the entries from `first` on (§5.3). If they include a configuration, revert to the previous one."""
         self.vacate([("log", index) for index in range(self.log.last_index, first - 1, -1)], out)
         self.log.truncate(first)
         out.note("truncated", first)
@@ -102,7 +100,7 @@ class Stable:
             self.reconfigure(out)
 
     def vacate(self, rows: Iterable[Key], out: Outbox) -> None:
-        """Erase rows, and wait for the disk: an index must be empty when it is written again."""
+        """Erase rows and sync, because an index must be empty before it is written again."""
         for row in rows:
             out.erase(row)
         out.sync()
@@ -110,48 +108,47 @@ class Stable:
     # --- the configuration
 
     def take_up(self, index: int, members: tuple[NodeId, ...] | None) -> None:
-        """Thesis, 4.1: remember the configuration in an entry, if there is one."""
+        """Record an entry's configuration, if it has one (thesis, 4.1)."""
         if members is not None:
             self.configurations.append(MembersFrom(index, members))
 
     def reconfigure(self, out: Outbox) -> None:
-        """Thesis, 4.1: go by the latest configuration in the log, whether it is committed or not."""
+        """Use the latest configuration in the log, whether or not it is committed (thesis, 4.1)."""
         self.go_by(self.configurations[-1])
         out.note("configured", *self.configurations[-1])
 
     def go_by(self, configuration: MembersFrom) -> None:
-        """Thesis, 4.1: elections and commitment need a majority of these members."""
+        """Require a majority of these members for elections and commitment (thesis, 4.1)."""
         self.members = configuration.members
         self.is_member = self.id in self.members
         self.others = tuple(member for member in self.members if member != self.id)
         self.majority = len(self.members) // 2 + 1
 
     def configuration_at(self, index: int) -> MembersFrom:
-        """The configuration that holds at this index."""
         return next(each for each in reversed(self.configurations) if each.log_index <= index)
 
     def configuration_of(self, snapshot: Snapshot) -> MembersFrom:
-        """§7: a snapshot holds the latest configuration up to its index."""
+        """Return the latest configuration that the snapshot covers (§7)."""
         return MembersFrom(snapshot.members_index, snapshot.members)
 
     # --- snapshots
 
     def restored_snapshot(self, stored: Mapping[Key, Any]) -> tuple[Snapshot, int]:
-        """Thesis, 5.1: the newest snapshot that was written in full, and whose turn it was; at first nothing."""
+        """Return the newest intact snapshot, or an empty one, and which of the two keys holds it (thesis, 5.1)."""
         found = [(snapshot, turn) for turn in (0, 1) if (snapshot := stored.get(("snapshot", turn))) is not None]
         return max(found, key=lambda each: each[0].index, default=(Snapshot(0, 0, 0, self.founders), 0))
 
     def persist_snapshot(self, out: Outbox) -> None:
-        """Thesis, 5.1: a snapshot is durable before the log gives way to it."""
+        """Make the snapshot durable before the log is compacted (thesis, 5.1)."""
         self.turn = 1 - self.turn
         out.store(("snapshot", self.turn), self.snapshot)
         out.sync()
 
     def give_way(self, snapshot: Snapshot, out: Outbox) -> None:
-        """§7: a snapshot replaces the log up to its index; all of it, where the entry there is another one.
+        """Replace the log up to the snapshot's index, or the whole log if the entry there conflicts (§7).
 
-        What a snapshot stands for may stay on the disk until the next sync, and longer if there is a crash. Entries above it
-        that do not go on from it go first, so that a crash leaves them only as long as it leaves the entry that tells.
+        Compacted entries may stay on disk until the next sync, or longer after a crash. A conflicting log is erased
+        from its end, so a crash leaves later entries only if it also leaves the entry that reveals the conflict.
         """
         self.snapshot = snapshot
         self.persist_snapshot(out)
@@ -172,12 +169,12 @@ class Stable:
 
 
 def newest_ballot(stored: Mapping[Key, Any]) -> Ballot:
-    """The last ballot that was written in full; at first nothing."""
+    """Return the newest intact ballot, or the initial one."""
     found = [ballot for turn in (0, 1) if (ballot := stored.get(("ballot", turn))) is not None]
     return max(found, key=lambda ballot: ballot.number, default=Ballot(0, 0, None))
 
 
 def leftovers(stored: Mapping[Key, Any], log: RaftEntries) -> list[Key]:
-    """Rows of the log on disk that are none of its entries (any more), the last one first."""
+    """Return the log rows on disk that are not part of `log`, last first."""
     rows = sorted((key for key in stored if isinstance(key, tuple) and key[0] == "log"), reverse=True)
     return [row for row in rows if not log.base < row[1] <= log.last_index]

@@ -1,1 +1,1 @@
-"""A chat between nodes, with vector clocks."""
+"""A distributed chat with vector clocks."""

@@ -1,7 +1,7 @@
-"""The guide's chat as it is written ("Distributed Chat System"), its faults included.
+"""A port of the guide's "Distributed Chat System", including its bugs.
 
-A `ChatNode` is a machine; what `ChatSystem` does with one under its lock is done there. `ChatSystem` itself only knows
-who takes part, as `context.peers` does. Nothing is stored: a crash loses the struct.
+Each `ChatNode` is a node, and runs the code that `ChatSystem` runs under that node's lock. `ChatSystem` itself holds
+only the list of nodes, which is `context.peers` here. Nothing is persisted, so a crash loses all state.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from .messages import ChatMessage, GetMessages, Messages, Replicate, Send, Sent,
 
 
 class ChatNode(SequentialNode):
-    """`ChatNode`: the messages that it shows, its vector clock, and the mutex that guards both (`AddNode`)."""
+    """`ChatNode`: the visible messages, a vector clock, and the mutex that guards both (`AddNode`)."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -22,7 +22,6 @@ class ChatNode(SequentialNode):
         self.mutex = Lock(self)
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """The method that a request calls; what it answers is the method's return value."""
         match message:
             case Send():
                 posted = await self.send_message(message.text)
@@ -35,7 +34,7 @@ class ChatNode(SequentialNode):
                     await self.add_replica(copied)
 
     async def send_message(self, content: str) -> str:
-        """`SendMessage`. It knows no replies. It returns nil; our answer names the message instead."""
+        """`SendMessage`, which does not support replies. It returns the message's ID instead of nil."""
         async with self.mutex:
             self.vector_clock[self.id] = self.vector_clock.get(self.id, 0) + 1
             message = ChatMessage(
@@ -52,21 +51,21 @@ class ChatNode(SequentialNode):
         return message.id
 
     def generate_message_id(self) -> str:
-        """`generateMessageID`, which the guide does not define: an id that nobody else gives."""
-        return f"{self.id}-{self.context.dice.below(1 << 32):08x}"
+        """`generateMessageID`, which the guide does not define: return a unique ID."""
+        return f"{self.id}-{self.context.rng.below(1 << 32):08x}"
 
     async def replicate_message(self, message: ChatMessage) -> None:
-        """`replicateMessage`: one goroutine for each other node. Nobody looks whether it succeeds."""
+        """`replicateMessage`: start a goroutine for each other node, and ignore failures."""
         for node in self.context.peers:
             if node != message.sender:
                 self.spawn(self.replicate_to, node, message)
 
     async def replicate_to(self, node: NodeId, message: ChatMessage) -> None:
-        """The function in `replicateMessage` as far as the sender's machine: it calls the other node."""
+        """Run the sender's half of the goroutine in `replicateMessage`."""
         self.out.send(node, Replicate((message,)))
 
     async def add_replica(self, message: ChatMessage) -> None:
-        """The function in `replicateMessage` at the other node: update the clock, and append the message."""
+        """Run the receiver's half of the goroutine in `replicateMessage`: update the clock and append the message."""
         async with self.mutex:
             for node, clock in message.clock:
                 if self.vector_clock.get(node, 0) < clock:
@@ -76,6 +75,6 @@ class ChatNode(SequentialNode):
             self.out.note("shown", message.id)
 
     async def get_messages(self) -> tuple[ChatMessage, ...]:
-        """`GetMessages`: a copy."""
+        """`GetMessages`: return a copy of the messages."""
         async with self.mutex:
             return tuple(self.messages)

@@ -1,4 +1,4 @@
-"""The client of the chat: one person at one node."""
+"""The chat client, which represents one user at one node."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from .messages import GetMessages, Messages, Send, Sent
 
 
 class ChatClient:
-    """Actions: send (argument: a text), reply (likewise, to the last message that was read), read (result: all texts).
+    """Actions: send (argument: a text), reply (argument: a reply to the last message read), read (result: all texts).
 
-    It stays with its node: the one that the first operation names, else one that its dice choose. It repeats a request
-    under the same `msg_id` until it is answered; with `retry_ns` 0, never. A refusal ends an operation `fail` only when it
-    answers the one attempt that there was.
+    The client stays with the node that the first operation names, or a random one. It retries with the same `msg_id`
+    until it gets a reply, unless `retry_ns` is 0. An error completes the operation as `fail` only if there was a single
+    attempt.
     """
 
     def __init__(self, context: Context) -> None:
@@ -25,7 +25,6 @@ class ChatClient:
         self.read_last: str | None = None
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Ask the home node."""
         self.home = invocation.node or self.home or self.rng.choice(self.nodes)
         self.msg_id += 1
         self.attempts = 0
@@ -36,7 +35,7 @@ class ChatClient:
         self.attempt(self.request, out)
 
     def request_for(self, invocation: Invocation) -> Request | None:
-        """The request that the action means, if it means one."""
+        """Return the request for an invocation, or None if it is not supported."""
         match invocation.action, invocation.argument:
             case "send", str(text):
                 return Send(self.msg_id, text)
@@ -47,19 +46,16 @@ class ChatClient:
         return None
 
     def attempt(self, request: Request, out: ClientOutbox) -> None:
-        """Send the request, perhaps again."""
         self.attempts += 1
         out.send(self.home, request)
         if self.retry_ns:
             out.set_timer("retry", self.retry_ns)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
-        """No answer so far."""
         if self.request is not None:
             self.attempt(self.request, out)
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:  # noqa: ARG002  # it asks only one node
-        """Take the answer to the request that is open."""
         if self.request is None or not isinstance(message, Reply) or message.in_reply_to != self.msg_id:
             return
         self.request = None

@@ -1,4 +1,4 @@
-"""What chat nodes and their clients say to each other."""
+"""Messages between chat nodes and clients."""
 
 from __future__ import annotations
 
@@ -8,19 +8,19 @@ from typing import TypeAlias
 from ...node import Message, NodeId, Reply, Request
 
 Clock: TypeAlias = tuple[tuple[NodeId, int], ...]
-"""A vector clock on the wire: sorted pairs of a node and the number of its messages; who is missing has none."""
+"""A serialized vector clock: sorted pairs of a node and its message count. A missing node counts as 0."""
 
 
 class ChatMessage(Message, frozen=True):
-    """One message between people (`ChatMessage`).
+    """A chat message (`ChatMessage`).
 
     Attributes:
-        id: unique in the whole system.
-        text: what its author wrote (`Content`).
-        sender: the node that it was posted at.
-        timestamp_ns: the sender's wall clock, for people; nothing is decided by it.
-        clock: the sender's vector clock when it was posted, itself counted.
-        reply_to: the id of the message that it answers, if its author answered one.
+        id: A globally unique ID.
+        text: The content (`Content`).
+        sender: The node at which it was posted.
+        timestamp_ns: The sender's wall-clock time, for display only.
+        clock: The sender's vector clock, including this message.
+        reply_to: The ID of the message that this one replies to, if any.
     """
 
     id: str
@@ -32,24 +32,24 @@ class ChatMessage(Message, frozen=True):
 
 
 class Send(Request, frozen=True):
-    """A client posts a text (`SendMessage`)."""
+    """A request to post a text (`SendMessage`)."""
 
     text: str
     reply_to: str | None = None
 
 
 class Sent(Reply, frozen=True):
-    """It is posted, under this id."""
+    """The reply to `Send`, with the ID of the posted message."""
 
     id: str
 
 
 class GetMessages(Request, frozen=True):
-    """A client asks for all messages that the node shows (`GetMessages`)."""
+    """A request for all messages visible at the node (`GetMessages`)."""
 
 
 class Messages(Reply, frozen=True):
-    """All messages that the node shows, in its order."""
+    """All messages visible at the node, in its order."""
 
     messages: tuple[ChatMessage, ...]
 
@@ -61,11 +61,10 @@ class Replicate(Message, frozen=True):
 
 
 class Summary(Message, frozen=True):
-    """What a node has taken in: it asks for the rest."""
+    """An anti-entropy request with the sender's vector clock."""
 
     clock: Clock
 
 
 def to_wire(clock: Mapping[NodeId, int]) -> Clock:
-    """The clock as it stands in messages."""
     return tuple(sorted(clock.items()))

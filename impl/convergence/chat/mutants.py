@@ -1,4 +1,4 @@
-"""The reference chat with one rule broken in each: what the claims must find."""
+"""Mutants of the reference chat. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -8,34 +8,31 @@ from .reference import ChatNode
 
 
 class NoMerge(ChatNode):
-    """Takes messages in without merging their clocks into its own, which counts only what was posted here."""
+    """Delivers messages without merging their vector clocks, so its clock counts only local posts."""
 
     def merge(self, message: ChatMessage) -> None:
-        """Count only messages of this node."""
         if message.sender == self.id:
             super().merge(message)
 
 
 class ShowsOnArrival(ChatNode):
-    """Shows a message as soon as it arrives, whatever it depends on."""
+    """Delivers a message on arrival, without waiting for its causal dependencies."""
 
-    def is_ready(self, message: ChatMessage) -> bool:  # noqa: ARG002  # that is the fault
-        """Nothing ever waits."""
+    def is_ready(self, message: ChatMessage) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class NoRetry(ChatNode):
-    """Sends each message to each node once, and repairs nothing."""
+    """Sends each message to each node once, without anti-entropy."""
 
     def repair(self, out: Outbox) -> None:
-        """Nothing is asked for."""
+        """Do nothing."""
 
 
 class NoDeduplication(ChatNode):
-    """Shows each copy of a message that arrives."""
+    """Delivers every duplicate of a message."""
 
-    def is_known(self, message: ChatMessage) -> bool:  # noqa: ARG002  # that is the fault
-        """Every message is new."""
+    def is_known(self, message: ChatMessage) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 

@@ -1,12 +1,12 @@
-"""A chat in which no node shows a message before what it depends on, and every node shows every message in the end.
+"""The reference chat, with causal and eventual delivery of every message to every node.
 
-Messages carry vector clocks. Causal delivery is that of Birman, Schiper and Stephenson, "Lightweight causal and atomic
-group multicast" (1991), section 5.1: the clock counts messages, one component for each node, and a message waits until
-all that happened before it has been taken in. What gets lost is repaired by anti-entropy (Demers and others, "Epidemic
-algorithms for replicated database maintenance", 1987, section 1.3): in turn a node tells each of the others what it has,
-and gets what it lacks.
+Causal delivery follows Birman, Schiper and Stephenson, "Lightweight causal and atomic group multicast" (1991), section
+5.1: a vector clock counts the messages of each node, and a message is buffered until all its causal predecessors are
+delivered. Lost messages are recovered by anti-entropy (Demers et al., "Epidemic algorithms for replicated database
+maintenance", 1987, section 1.3): each node sends its clock to its peers in turn and receives the messages that it is
+missing.
 
-What is acknowledged or shown has been synced before, so a crash takes nothing back that anybody has seen.
+A message is synced before it is acknowledged or shown, so a crash never loses one that a client has seen.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from .messages import ChatMessage, Clock, GetMessages, Messages, Replicate, Send
 
 
 class Entry(Message, frozen=True):
-    """A line of a node's log: a message, and for one posted here the request that posted it.
+    """A log entry: a message and, if it was posted at this node, its request.
 
-    One record, since a crash may part two.
+    They share one record, so that a crash cannot persist one without the other.
     """
 
     message: ChatMessage
@@ -29,10 +29,10 @@ class Entry(Message, frozen=True):
 
 
 class ChatNode:
-    """One node of the chat.
+    """A chat node.
 
-    Settings: `anti_entropy_ns`, the period; `waiting_max`, how many messages may wait for what they depend on (a further
-    one is dropped, and comes again by anti-entropy); `batch_max`, how many messages one summary is answered with.
+    Settings: `anti_entropy_ns` (the period), `waiting_max` (the size of the causal buffer; further messages are dropped
+    and recovered by anti-entropy) and `batch_max` (the maximum number of messages per reply to a summary).
     """
 
     def __init__(self, context: Context) -> None:
@@ -48,19 +48,18 @@ class ChatNode:
         self.ids: set[str] = set()
         self.waiting: dict[str, ChatMessage] = {}
         self.sent: dict[NodeId, tuple[int, str]] = {}
-        """By client, its last request that posted a message, and the id of that; a client has one request at a time."""
+        """For each client, the IDs of its last posting request and of that message. Clients are sequential."""
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
-        """Show again what is on the disk, and begin with anti-entropy at a moment of its own."""
+        """Recover the log from disk, and start anti-entropy at a random offset."""
         while isinstance(entry := self.context.stored.get(("log", len(self.shown))), Entry):
             self.add(entry)
             self.tell(entry.message, out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Answer a client, or take in what another node has."""
         match message:
             case Send():
                 self.on_send(sender, message, out)
@@ -72,14 +71,13 @@ class ChatNode:
                 self.on_summary(sender, message.clock, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
-        """A period of anti-entropy is over: ask the next node in turn."""
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
     # --- posting
 
     def on_send(self, client: NodeId, request: Send, out: Outbox) -> None:
-        """Post a message, once for each request; it is acknowledged when it is on the disk, and only then sent on."""
+        """Post a message once per request. It is replicated and acknowledged only after it is durable."""
         msg_id, posted = self.sent.get(client, (0, ""))
         if request.msg_id > msg_id:
             message = self.post(client, request, out)
@@ -90,7 +88,7 @@ class ChatNode:
             out.send(client, Sent(request.msg_id, posted))
 
     def post(self, client: NodeId, request: Send, out: Outbox) -> ChatMessage:
-        """Make the message; its clock counts it and all that was taken in here before."""
+        """Create and persist a message whose clock covers itself and everything delivered here."""
         number = self.clock.get(self.id, 0) + 1
         message = ChatMessage(
             id=f"{self.id}/{number}",
@@ -108,57 +106,56 @@ class ChatNode:
     # --- causal delivery
 
     def on_replicate(self, sender: NodeId, messages: Sequence[ChatMessage], out: Outbox) -> None:
-        """Take in what is new, and all that has waited for it; a full batch of news says that there is more."""
-        news: list[ChatMessage] = []
+        """Deliver new messages and those that they unblock. After a full batch, ask for more."""
+        delivered: list[ChatMessage] = []
         for message in messages:
             out.note("arrived", message.id)
             self.hold(message)
-            news += self.take_in(out)
-        if news:
+            delivered += self.take_in(out)
+        if delivered:
             out.sync()
-        for message in news:
+        for message in delivered:
             self.tell(message, out)
-        if len(news) >= self.batch_max:
+        if len(delivered) >= self.batch_max:
             out.send(sender, Summary(to_wire(self.clock)))
 
     def hold(self, message: ChatMessage) -> None:
-        """Let a message wait, unless it is known, or too many wait already."""
+        """Buffer a message, unless it is already delivered or the buffer is full."""
         if not self.is_known(message) and (len(self.waiting) < self.waiting_max or self.is_ready(message)):
             self.waiting[message.id] = message
 
     def take_in(self, out: Outbox) -> list[ChatMessage]:
-        """Keep the messages that need not wait any longer, in an order that respects what happened before what."""
-        news: list[ChatMessage] = []
+        """Deliver and return the buffered messages that are ready, in causal order."""
+        delivered: list[ChatMessage] = []
         while message := next((message for message in self.waiting.values() if self.is_ready(message)), None):
             del self.waiting[message.id]
             self.keep(Entry(message), out)
-            news.append(message)
-        return news
+            delivered.append(message)
+        return delivered
 
     def is_known(self, message: ChatMessage) -> bool:
-        """Whether it is shown here."""
         return message.id in self.ids
 
     def is_ready(self, message: ChatMessage) -> bool:
-        """Section 5.1, step 2: whether all that happened before it has been taken in."""
+        """Return whether all causal predecessors of the message are delivered (section 5.1, step 2)."""
         return all(
             count <= self.clock.get(node, 0) + (1 if node == message.sender else 0) for node, count in message.clock
         )
 
     def merge(self, message: ChatMessage) -> None:
-        """Section 5.1, step 3: from now on all that this node posts has happened after the message."""
+        """Merge the message's clock, so that later posts causally follow it (section 5.1, step 3)."""
         for node, count in message.clock:
             self.clock[node] = max(count, self.clock.get(node, 0))
 
     # --- the log
 
     def keep(self, entry: Entry, out: Outbox) -> None:
-        """Write it to the log, and show its message; the caller syncs before anybody can see that."""
+        """Append an entry to the log. The caller must sync before the message becomes visible."""
         out.store(("log", len(self.shown)), entry)
         self.add(entry)
 
     def add(self, entry: Entry) -> None:
-        """Show its message, and remember who posted it."""
+        """Add an entry to the in-memory state."""
         message = entry.message
         self.shown.append(message)
         self.ids.add(message.id)
@@ -167,7 +164,7 @@ class ChatNode:
             self.sent[entry.client] = (entry.msg_id, message.id)
 
     def tell(self, message: ChatMessage, out: Outbox) -> None:
-        """Note that it is durable here, and shown; once more in each life, since a crash may come before the note."""
+        """Record the delivery in the trace. Each restart repeats this, because a crash may precede the note."""
         if message.sender == self.id:
             out.note("posted", message.id, message.clock, message.reply_to, message.text)
         else:
@@ -177,13 +174,13 @@ class ChatNode:
     # --- anti-entropy
 
     def repair(self, out: Outbox) -> None:
-        """Tell the next node in turn what this one has."""
+        """Run one anti-entropy round with the next peer."""
         if self.others:
             out.send(self.others[self.turn % len(self.others)], Summary(to_wire(self.clock)))
             self.turn += 1
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
-        """Send what the other lacks; the beginning of it, in the order of showing, stands on its own."""
+        """Send a batch of the missing messages. They are in delivery order, so any prefix is deliverable."""
         has = dict(clock)
         lacking = [
             message for message in self.shown if dict(message.clock)[message.sender] > has.get(message.sender, 0)

@@ -1,4 +1,4 @@
-"""The client of a replicated object: one user at one replica."""
+"""The CRDT client, which represents one user at one replica."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from .messages import Change, Changed, Read, Shown
 
 
 class ObjectClient(SequentialClient):
-    """Actions: read (result: the value), and those of the data type (result: the name of the update).
+    """Actions: read (result: the value), and those of the data type (result: the update's ID).
 
-    It stays with its replica: the one that the first operation names, else one that its dice choose. It repeats a request
-    after each `retry_ns` until it is answered.
+    The client stays with the replica that the first operation names, or a random one. It retries every `retry_ns` until
+    it gets a reply.
     """
 
     def __init__(self, context: Context) -> None:
@@ -19,7 +19,6 @@ class ObjectClient(SequentialClient):
         self.home: NodeId = ""
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """Ask the home replica."""
         self.home = invocation.node or self.home or self.context.rng.choice(self.context.peers)
         is_read = invocation.action == "read"
         request = Read(0) if is_read else Change(0, invocation.action, invocation.key, invocation.argument)
@@ -28,5 +27,5 @@ class ObjectClient(SequentialClient):
                 return "ok", value
             case Changed(update=update):
                 return "ok", update
-            case answer:
-                return refusal(answer)
+            case reply:
+                return refusal(reply)

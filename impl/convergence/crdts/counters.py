@@ -1,4 +1,4 @@
-"""Counters (Shapiro and others 2011, section 3.1): every replica counts what was added at it, and a read adds all up."""
+"""Counter CRDTs (Shapiro et al. 2011, section 3.1): each replica has its own count, and a read sums them."""
 
 from __future__ import annotations
 
@@ -10,15 +10,14 @@ from .lattices import Actions, Growing, Update
 
 
 class PnCounter(Growing, frozen=True):
-    """For each replica what was added at it, and what was taken away, since both only grow.
+    """A PN-counter, with separate totals of increments and decrements for each replica.
 
-    An update adds to the counts that it finds, so it must take effect only once.
+    An update is relative to the current totals, so it must be applied exactly once.
     """
 
     actions: ClassVar[Actions] = {"add": (NoneType, int)}
 
     def delta(self, update: Update) -> Self:
-        """The new count of its replica."""
         node, amount = update.dot[0], self._amount(update)
         counts: dict[Any, Any] = dict(self.entries)
         place = (node, amount < 0)
@@ -26,7 +25,6 @@ class PnCounter(Growing, frozen=True):
 
     @property
     def value(self) -> Value:
-        """The sum."""
         counts: dict[Any, int] = dict[Any, Any](self.entries)
         return sum(-count if is_negative else count for (_, is_negative), count in counts.items())
 
@@ -37,9 +35,8 @@ class PnCounter(Growing, frozen=True):
 
 
 class GCounter(PnCounter, frozen=True):
-    """Nothing can be taken away."""
+    """A grow-only counter, which rejects negative amounts."""
 
     def prepare(self, update: Update) -> Update | None:
-        """Only what adds."""
         prepared = super().prepare(update)
         return prepared if prepared is not None and self._amount(prepared) >= 0 else None

@@ -1,10 +1,10 @@
-"""What the data types have in common: an update, and the two kinds of state whose join they use.
+"""The common parts of the CRDTs: updates, and two kinds of state with their joins.
 
-A data type is a join semilattice: replicas merge states by `join`, which is commutative, associative and idempotent
+A data type is a join semilattice: replicas merge states with `join`, which is commutative, associative and idempotent
 (Shapiro, Preguica, Baquero and Zawirski, "A comprehensive study of convergent and commutative replicated data types",
-2011, section 2.3.1). An update is made in two steps: where it is asked for, `prepare` adds what it has observed there; its
-`delta`, a small state that is joined with that of a replica, is its effect (Almeida, Shoker and Baquero, "Delta state
-replicated data types", 2018, definition 1).
+2011, section 2.3.1). An update has two steps. At its origin, `prepare` records what it observed. Its effect is `delta`,
+a small state that is joined into a replica's state (Almeida, Shoker and Baquero, "Delta state replicated data types",
+2018, definition 1).
 """
 
 from __future__ import annotations
@@ -17,26 +17,26 @@ from msgspec.structs import replace
 from ...node import Message, NodeId, Value
 
 Dot: TypeAlias = tuple[NodeId, int]
-"""The name of an update: where it was made, and its number there, from 1 on."""
+"""The ID of an update: its origin and its sequence number there, from 1."""
 
 Clock: TypeAlias = tuple[Dot, ...]
-"""A vector clock: for each node the number of its last update that was taken in, and with it all before; sorted."""
+"""A sorted vector clock: for each node, the number up to which all its updates have been applied."""
 
 Entries: TypeAlias = "tuple[tuple[Value, Value], ...]"
-"""A map that nobody can change, sorted by its keys, so that equal maps are equal."""
+"""An immutable map, sorted by key so that equal maps compare equal."""
 
 Actions: TypeAlias = Mapping[str, tuple[type, type]]
-"""What can be done to an object, with the types of key and argument."""
+"""The actions of a data type, with the types of their key and argument."""
 
 
 class Update(Message, frozen=True):
-    """What a client asked for, as replicas tell each other.
+    """An update as it is sent between replicas.
 
     Attributes:
-        dot: its name.
-        time: a Lamport clock: larger than that of every update that its replica had taken in.
-        action, key, argument: what was asked for.
-        observed: the dots of what it replaces or removes, where its data type looks for that.
+        dot: The update's ID.
+        time: A Lamport timestamp, greater than that of every update applied at its origin.
+        action, key, argument: The client's request.
+        observed: The dots of the entries that it replaces or removes, if the data type tracks them.
     """
 
     dot: Dot
@@ -48,35 +48,35 @@ class Update(Message, frozen=True):
 
     @property
     def stamp(self) -> tuple[int, NodeId]:
-        """Puts all updates in one order, in which what was observed comes first."""
+        """A sort key that totally orders updates, consistently with causality."""
         return (self.time, self.dot[0])
 
 
 class DataType(Message, frozen=True):
-    """A state of a replicated object. The state without arguments is the one that every replica begins with."""
+    """A state of a CRDT. The constructor without arguments returns the initial state."""
 
     actions: ClassVar[Actions]
 
     def prepare(self, update: Update) -> Update | None:
-        """The update with what it observes in this state; None: the data type has no such update, or not in this state."""
+        """Return the update with what it observes in this state, or None if it is not valid in this state."""
         key, argument = self.actions.get(update.action, ((), ()))
         return update if isinstance(update.key, key) and isinstance(update.argument, argument) else None
 
     def delta(self, update: Update) -> Self:
-        """The effect of a prepared update on this state, as a state to be joined with it."""
+        """Return the effect of a prepared update, as a state to join with this one."""
         raise NotImplementedError
 
     def join(self, other: Self) -> Self:
-        """The smallest state that is at least both."""
+        """Return the least upper bound of the two states."""
         raise NotImplementedError
 
     def apply(self, update: Update) -> Self:
-        """The state after a prepared update."""
+        """Return the state after a prepared update."""
         return self.join(self.delta(update))
 
     @property
     def value(self) -> Value:
-        """What a reader is told."""
+        """The value that a read returns."""
         raise NotImplementedError
 
 
@@ -88,7 +88,7 @@ def _itself(value: Any) -> Any:
 
 
 def largest(one: Any, other: Any, rank: Callable[[Any], Any] = _itself) -> Any:
-    """Both maps in one, with the value of the higher rank where both have a key: the join of clocks, and of `Growing` states."""
+    """Merge two maps, keeping the higher-ranked value of each key. This joins clocks and `Growing` states."""
     entries = dict(one)
     for key, value in other:
         if key not in entries or rank(entries[key]) < rank(value):
@@ -97,7 +97,7 @@ def largest(one: Any, other: Any, rank: Callable[[Any], Any] = _itself) -> Any:
 
 
 def covers(clock: Clock, other: Clock) -> bool:
-    """Whether all that the other clock has taken in is in this one."""
+    """Return whether `clock` includes every update of `other`."""
     numbers = dict(clock)
     return all(number <= numbers.get(node, 0) for node, number in other)
 
@@ -107,33 +107,32 @@ def _key(entry: tuple[Any, Any]) -> Any:
 
 
 class Growing(DataType, frozen=True):
-    """A map from keys to values that are only ever replaced by those of a higher rank. Nothing leaves it."""
+    """A map in which values are replaced only by higher-ranked ones, and keys are never removed."""
 
     entries: Entries = ()
 
     def join(self, other: Self) -> Self:
-        """Key by key, the value of the higher rank."""
         return type(self)(largest(self.entries, other.entries, self.rank))
 
     @staticmethod
     def rank(value: Any) -> Any:
-        """What of a value grows."""
+        """Return the part of a value that only grows."""
         return value
 
 
-# --- maps whose entries can go again
+# --- maps with removable entries
 
 
 class Observed(DataType, frozen=True):
-    """Entries by the dots of the updates that made them, and all dots that were ever seen.
+    """Entries keyed by the dots that created them, with the set of all dots seen.
 
-    An entry that is missing where its dot was seen has been removed, so nothing has to be kept of it: the dots that were
-    seen are the causal context of Almeida and others.
+    An entry that is absent although its dot was seen has been removed, so no tombstones are needed. The seen dots are
+    the causal context of Almeida et al.
 
     Attributes:
-        entries: from dots to pairs of a place and a value. An update replaces the entries that it observes at its place.
-        seen: the dots that were seen, as far as there is no gap in their numbers.
-        beyond: those behind a gap; only deltas have any.
+        entries: A map from dots to (place, value). An update replaces the entries that it observes at its place.
+        seen: The contiguous part of the causal context.
+        beyond: The seen dots after a gap. Only deltas have any.
     """
 
     entries: Entries = ()
@@ -141,22 +140,22 @@ class Observed(DataType, frozen=True):
     beyond: tuple[Dot, ...] = ()
 
     def place(self, update: Update) -> Value:
-        """Where the update takes effect."""
+        """Return the key or element that the update affects."""
         return update.key
 
     def prepare(self, update: Update) -> Update | None:
-        """With the dots of the entries that it replaces."""
+        """Record the dots of the entries that the update replaces."""
         place = self.place(update)
         held: Any = self.entries
         return super().prepare(replace(update, observed=tuple(dot for dot, (where, _) in held if where == place)))
 
     def delta(self, update: Update) -> Self:
-        """Its entry, unless it removes, and the dots of those that it replaces without them."""
+        """Return the new entry (none for a remove), with the replaced dots in the causal context."""
         made = () if update.action == "remove" else ((update.dot, (self.place(update), update.argument)),)
         return type(self)(made, *_without_gaps((), (update.dot, *update.observed)))
 
     def join(self, other: Self) -> Self:
-        """What both have, and what one has and the other has never seen."""
+        """Keep the entries that both states have, and those that one has and the other has never seen."""
         mine: dict[Any, Any] = dict(self.entries)
         theirs: dict[Any, Any] = dict(other.entries)
         entries = [
@@ -168,12 +167,11 @@ class Observed(DataType, frozen=True):
         return type(self)(tuple(sorted(entries, key=_key)), *_without_gaps(seen, (*self.beyond, *other.beyond)))
 
     def has_seen(self, dot: Dot) -> bool:
-        """Whether the entry of that dot is here, or was."""
         return dot in self.beyond or covers(self.seen, (dot,))
 
 
 def _without_gaps(seen: Clock, dots: Iterable[Dot]) -> tuple[Clock, tuple[Dot, ...]]:
-    """The clock with the dots that follow it without a gap, and the other ones."""
+    """Extend the clock with the contiguous dots, and return it with the remaining dots."""
     numbers, beyond = dict(seen), []
     for node, number in sorted(set(dots)):
         if number == numbers.get(node, 0) + 1:

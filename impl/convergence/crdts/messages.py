@@ -1,4 +1,4 @@
-"""What replicas and their clients say to each other."""
+"""Messages between CRDT replicas and clients."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from .lattices import Clock, DataType, Update
 
 
 class Change(Request, frozen=True):
-    """A client wants an update."""
+    """A request for an update."""
 
     action: str
     key: Value = None
@@ -15,28 +15,28 @@ class Change(Request, frozen=True):
 
 
 class Changed(Reply, frozen=True):
-    """It is made, under this name."""
+    """The reply to `Change`, with the update's ID."""
 
     update: str
 
 
 class Read(Request, frozen=True):
-    """A client wants to know the value of the object."""
+    """A request for the object's value."""
 
 
 class Shown(Reply, frozen=True):
-    """The value, as the replica has it."""
+    """The object's value at the replica."""
 
     value: Value
 
 
 class News(Message, frozen=True):
-    """What takes a replica from one clock to another.
+    """Changes that advance a replica from one vector clock to another.
 
     Attributes:
-        since: what the receiver must have taken in before.
-        until: what it has taken in afterwards.
-        changes: a state or a delta to join, or updates to apply in this order.
+        since: The clock that the receiver must already have reached.
+        until: The clock that the receiver reaches by applying the changes.
+        changes: A state or delta to join, or updates to apply in order.
     """
 
     since: Clock
@@ -45,6 +45,6 @@ class News(Message, frozen=True):
 
 
 class Summary(Message, frozen=True):
-    """What a replica has taken in: it asks for the rest."""
+    """An anti-entropy request with the sender's vector clock."""
 
     clock: Clock

@@ -1,17 +1,16 @@
-"""A replica of one object, of any data type, that tells the others of updates in one of three ways.
+"""The reference CRDT replica, which hosts one object of any data type in one of three replication modes.
 
-- *state*: it sends its whole state, which the others join with theirs (Shapiro and others 2011, section 2.2.1);
-- *delta*: it sends the join of the deltas since what the other one has: a delta-interval. It is joined only where all is
-  known that it builds upon (Almeida and others 2018, definition 6, the causal delta-merging condition);
-- *operation*: it sends the updates themselves, which take effect once at each replica, after what they have observed
-  (Shapiro and others 2011, section 2.2.2: causal, exactly-once delivery).
+- *state*: it sends its whole state, which the receiver joins with its own (Shapiro et al. 2011, section 2.2.1).
+- *delta*: it sends a delta-interval, the join of the deltas that the receiver is missing. The receiver joins it only if
+  it has all dependencies (Almeida et al. 2018, definition 6, the causal delta-merging condition).
+- *operation*: it sends the updates, with causal, exactly-once delivery (Shapiro et al. 2011, section 2.2.2).
 
-A vector clock says what a replica has taken in. So the three differ only in what they send, and in what a replica keeps for
-that: nothing, deltas or updates, until every other replica has them. An update goes to all replicas at once; what gets lost
-is repaired by anti-entropy (Demers and others, "Epidemic algorithms for replicated database maintenance", 1987, section
-1.3): in turn a replica tells each of the others its clock, and gets what it lacks.
+A vector clock tracks the updates that a replica has applied. The modes differ only in what is sent, and in what is
+logged until all replicas have it: nothing, deltas or updates. Each update is broadcast immediately. Lost messages are
+recovered by anti-entropy (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987, section 1.3):
+each replica sends its clock to its peers in turn and receives what it is missing.
 
-What is acknowledged, shown or sent on has been synced before, so a crash takes nothing back that anybody has seen.
+An update is synced before it is acknowledged, read or sent, so a crash never loses one that has been observed.
 """
 
 from __future__ import annotations
@@ -45,23 +44,23 @@ TYPES: Final[Mapping[str, type[DataType]]] = {
 
 
 class Entry(Message, frozen=True):
-    """A delta or an update that some replica may lack, and the clock after it."""
+    """A delta or update that some replica may be missing, and the clock after it."""
 
     until: Clock
     change: DataType | Update
 
 
 class Saved(Message, frozen=True):
-    """All that a replica keeps. It is written as one record, since a crash may part two.
+    """A replica's durable state. It is one record, so that a crash cannot persist only part of it.
 
     Attributes:
-        state: of the object.
-        number: how many records were written before.
-        clock: what the state has taken in.
-        since: the clock before the first entry of the log.
-        log: what others may lack.
-        answers: by client, its last request for an update, and the dot of that, with the number 0 where it was refused; a
-            client has one request at a time.
+        state: The object's state.
+        number: The number of records written before this one.
+        clock: The vector clock of `state`.
+        since: The clock before the first entry of `log`.
+        log: The changes that other replicas may be missing.
+        answers: For each client, the ID of its last update request and the resulting dot, whose number is 0 if the
+            request was rejected. A client has one outstanding request.
     """
 
     state: DataType
@@ -73,9 +72,9 @@ class Saved(Message, frozen=True):
 
 
 class Replica:
-    """One replica of the object.
+    """A replica of the object.
 
-    Settings: `type`, a key of `types`; `delivery`: state, delta or operation; `anti_entropy_ns`, the period.
+    Settings: `type` (a key of `types`), `delivery` (state, delta or operation) and `anti_entropy_ns` (the period).
     """
 
     types: ClassVar[Mapping[str, type[DataType]]] = TYPES
@@ -88,19 +87,18 @@ class Replica:
         self.period_ns: int = context.settings["anti_entropy_ns"]
         self.turn = 0
         self.heard: dict[NodeId, Clock] = {}
-        """What the others are known to have taken in."""
+        """The latest known clock of each peer."""
         blank = Saved(self.types[context.settings["type"]]())
         self.saved: Saved = max(context.stored.values(), key=lambda record: record.number, default=blank)
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
-        """Go on with what is on the disk, and begin with anti-entropy at a moment of its own."""
+        """Record the recovered state in the trace, and start anti-entropy at a random offset."""
         self.tell((), out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Answer a client, or take in what another replica has."""
         match message:
             case Change():
                 self.on_change(sender, message, out)
@@ -112,24 +110,23 @@ class Replica:
                 self.on_summary(sender, message.clock, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
-        """A period of anti-entropy is over: ask the next replica in turn."""
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
     # --- updates
 
     def on_change(self, client: NodeId, request: Change, out: Outbox) -> None:
-        """Make the update or refuse it, once for each request: a copy that comes later must not find another answer."""
-        answered, dot = dict(self.saved.answers).get(client, (0, (self.id, 0)))
-        if request.msg_id > answered:
+        """Apply or reject an update once per request. A duplicate request gets the same reply."""
+        last_id, dot = dict(self.saved.answers).get(client, (0, (self.id, 0)))
+        if request.msg_id > last_id:
             dot = self.decide(client, request, out)
-        if request.msg_id >= answered:
+        if request.msg_id >= last_id:
             text = f"{self.context.settings['type']} has no such {request.action}, or had not in its state"
             refused = Error(request.msg_id, Error.PRECONDITION_FAILED, text)
             out.send(client, Changed(request.msg_id, name_of(dot)) if dot[1] else refused)
 
     def decide(self, client: NodeId, request: Change, out: Outbox) -> Dot:
-        """The dot of the update, which is on the disk and sent on; its number is 0 when there is none."""
+        """Persist and broadcast the update, and return its dot. The dot's number is 0 if the update is invalid."""
         saved, before = self.saved, self.saved.clock
         update = saved.state.prepare(self.named(request))
         dot = update.dot if update else (self.id, 0)
@@ -143,15 +140,15 @@ class Replica:
         return dot
 
     def named(self, request: Change) -> Update:
-        """The update that a client asks for, with its name, and a time after all that was taken in."""
+        """Create the update for a request, with a new dot and Lamport timestamp."""
         numbers = dict(self.saved.clock)
         dot = (self.id, numbers.get(self.id, 0) + 1)
         return Update(dot, sum(numbers.values()) + 1, request.action, request.key, request.argument)
 
-    # --- what others have
+    # --- replication
 
     def on_news(self, sender: NodeId, news: News, out: Outbox) -> None:
-        """Take in what is new, if all is here that it builds upon; otherwise it comes again by anti-entropy."""
+        """Apply new changes if their dependencies are met. Otherwise drop them; anti-entropy resends them."""
         self.heard[sender] = largest(self.heard.get(sender, ()), news.until)
         if self.is_ready(news) and not covers(self.saved.clock, news.until):
             saved = self.saved
@@ -160,11 +157,11 @@ class Replica:
             self.keep(saved, out)
 
     def is_ready(self, news: News) -> bool:
-        """Whether all that it builds upon has been taken in."""
+        """Return whether all causal dependencies of the changes have been applied."""
         return covers(self.saved.clock, news.since)
 
     def after(self, saved: Saved, change: DataType | Update, until: Clock) -> Saved:
-        """With a state or a delta joined, or an update applied that was not known."""
+        """Return `saved` with a state or delta joined, or with a new update applied."""
         if isinstance(change, Update):
             if self.is_known(change, saved.clock):
                 return saved
@@ -176,11 +173,10 @@ class Replica:
         return replace(saved, state=state, clock=clock, log=log)
 
     def is_known(self, update: Update, clock: Clock) -> bool:
-        """Whether it has taken effect here."""
         return covers(clock, (update.dot,))
 
     def news_since(self, clock: Clock) -> News:
-        """What a replica lacks that has taken in this much."""
+        """Return the changes that a replica at `clock` is missing."""
         saved = self.saved
         if self.delivery == "state":
             return News((), saved.clock, (saved.state,))
@@ -195,7 +191,7 @@ class Replica:
     # --- the disk
 
     def keep(self, saved: Saved, out: Outbox) -> None:
-        """Replace what was kept, but for what everybody has; the record before stays until this one is whole."""
+        """Persist a new state, without the log entries that all peers have."""
         before = self.saved.clock
         while saved.log and all(covers(self.heard.get(other, ()), saved.log[0].until) for other in self.others):
             saved = replace(saved, since=saved.log[0].until, log=saved.log[1:])
@@ -204,12 +200,12 @@ class Replica:
         self.tell(before, out)
 
     def persist(self, out: Outbox) -> None:
-        """Write it to one of two places in turn, and wait until it is durable."""
+        """Write and sync the record. Records alternate between two keys, so a torn write leaves the previous one."""
         out.store(("saved", self.saved.number % 2), self.saved)
         out.sync()
 
     def tell(self, before: Clock, out: Outbox) -> None:
-        """Note what was taken in since that clock, and the state."""
+        """Record the state, and the updates applied since `before`, in the trace."""
         state = self.saved.state
         out.note("merged", tuple(map(name_of, dots_between(before, self.saved.clock))))
         out.note("state", astuple(state), {"value": state.value})
@@ -217,24 +213,24 @@ class Replica:
     # --- anti-entropy
 
     def repair(self, out: Outbox) -> None:
-        """Tell the next replica in turn what this one has."""
+        """Run one anti-entropy round with the next peer."""
         if self.others:
             out.send(self.others[self.turn % len(self.others)], Summary(self.saved.clock))
             self.turn += 1
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
-        """Send what the other lacks, by the latest that was heard of it: an old summary may come late."""
+        """Send what the peer is missing according to its latest known clock, because this summary may be stale."""
         known = self.heard[sender] = largest(self.heard.get(sender, ()), clock)
         if not covers(known, self.saved.clock):
             out.send(sender, self.news_since(known))
 
 
 def name_of(dot: Dot) -> str:
-    """An update as clients and the trace name it."""
+    """Return the ID of an update as it appears in replies and in the trace."""
     return f"{dot[0]}/{dot[1]}"
 
 
 def dots_between(before: Clock, after: Clock) -> Iterator[Dot]:
-    """The updates that the later clock has taken in, and the earlier one has not."""
+    """Return the dots that are in `after` but not in `before`."""
     numbers = dict(before)
     return ((node, number) for node, last in after for number in range(numbers.get(node, 0) + 1, last + 1))

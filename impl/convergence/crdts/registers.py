@@ -1,4 +1,4 @@
-"""Registers, and maps of them (Shapiro and others 2011, section 3.2)."""
+"""Register and map CRDTs (Shapiro et al. 2011, section 3.2)."""
 
 from __future__ import annotations
 
@@ -10,17 +10,15 @@ from .lattices import Actions, Growing, Observed, Update
 
 
 class LwwMap(Growing, frozen=True):
-    """For each key the value with the largest stamp: the last writer wins. A remove writes null, which no read shows."""
+    """A last-writer-wins map. A remove writes null, which reads omit."""
 
     actions: ClassVar[Actions] = {"put": (str, object), "remove": (str, NoneType)}
 
     def delta(self, update: Update) -> Self:
-        """Its value with its stamp."""
         return type(self)(((update.key, (update.stamp, update.argument)),))
 
     @staticmethod
     def rank(value: Any) -> Any:
-        """Its stamp."""
         return value[0]
 
     @property
@@ -31,7 +29,7 @@ class LwwMap(Growing, frozen=True):
 
 
 class LwwRegister(LwwMap, frozen=True):
-    """The value with the largest stamp; a map with one key."""
+    """A last-writer-wins register, implemented as a map with one key."""
 
     actions: ClassVar[Actions] = {"write": (NoneType, object)}
 
@@ -43,7 +41,7 @@ class LwwRegister(LwwMap, frozen=True):
 
 
 class OrMap(Observed, frozen=True):
-    """For each key the values that no later put has observed. A remove takes away what it has observed: a concurrent put wins."""
+    """An observed-remove map of multi-value registers. A put wins over a concurrent remove."""
 
     actions: ClassVar[Actions] = LwwMap.actions
 
@@ -58,7 +56,7 @@ class OrMap(Observed, frozen=True):
 
 
 class MvRegister(OrMap, frozen=True):
-    """The values that no later write has observed; a map with one key."""
+    """A multi-value register, which holds the values that no later write has observed."""
 
     actions: ClassVar[Actions] = LwwRegister.actions
 

@@ -1,4 +1,4 @@
-"""Sets of texts (Shapiro and others 2011, section 3.3, specifications 11, 12 and 15)."""
+"""Set CRDTs with string elements (Shapiro et al. 2011, section 3.3, specifications 11, 12 and 15)."""
 
 from __future__ import annotations
 
@@ -10,20 +10,19 @@ from .lattices import Actions, Growing, Observed, Update
 
 
 class TwoPhaseSet(Growing, frozen=True):
-    """Who has been removed never comes back, not even by an add that did not know of it.
+    """A two-phase set: a removed element never returns, even through a concurrent add.
 
-    Entries say of each element whether it was removed. Only what is in the set can be removed.
+    Each entry records whether its element was removed. Only elements in the set can be removed.
     """
 
     actions: ClassVar[Actions] = {"add": (NoneType, str), "remove": (NoneType, str)}
 
     def prepare(self, update: Update) -> Update | None:
-        """A remove needs its element: what is removed in advance could never be added."""
+        """Reject the removal of an absent element, which could otherwise never be added."""
         is_there = update.action != "remove" or (update.argument, False) in self.entries
         return super().prepare(update) if is_there else None
 
     def delta(self, update: Update) -> Self:
-        """What is known of its element from now on."""
         return type(self)(((update.argument, update.action == "remove"),))
 
     @property
@@ -33,23 +32,22 @@ class TwoPhaseSet(Growing, frozen=True):
 
 
 class GSet(TwoPhaseSet, frozen=True):
-    """Nothing can be removed."""
+    """A grow-only set."""
 
     actions: ClassVar[Actions] = {"add": (NoneType, str)}
 
 
 class OrSet(Observed, frozen=True):
-    """A remove takes away the adds that it has observed, so a concurrent add wins. Only what is in the set can be removed."""
+    """An observed-remove set, in which an add wins over a concurrent remove. Only present elements can be removed."""
 
     actions: ClassVar[Actions] = TwoPhaseSet.actions
 
     def prepare(self, update: Update) -> Update | None:
-        """A remove needs its element."""
+        """Reject the removal of an absent element."""
         prepared = super().prepare(update)
         return prepared if prepared and (prepared.action == "add" or prepared.observed) else None
 
     def place(self, update: Update) -> Value:
-        """An element is its own place."""
         return update.argument
 
     @property

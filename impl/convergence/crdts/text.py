@@ -1,9 +1,9 @@
-"""A text that many people edit: a replicated growable array.
+"""A replicated growable array (RGA) for collaborative text editing.
 
-It is that of Roh, Jeon, Kim and Lee, "Replicated abstract data types: building blocks for collaborative applications"
-(2011), told as a tree (Attiya and others, "Specification and complexity of collaborative text editing", 2016, timestamped
-insertion trees): each element hangs from the one that stood to its left when it was inserted, and those that hang from the
-same one stand in the order of their stamps, the latest first.
+Source: Roh, Jeon, Kim and Lee, "Replicated abstract data types: building blocks for collaborative applications" (2011),
+formulated as a timestamped insertion tree (Attiya et al., "Specification and complexity of collaborative text editing",
+2016). Each element is a child of its left neighbor at the time of insertion, and siblings are ordered by timestamp,
+latest first.
 """
 
 from __future__ import annotations
@@ -20,21 +20,21 @@ from .lattices import Actions, Growing, Update
 Stamp: TypeAlias = tuple[int, NodeId]
 
 START: Final[Stamp] = (0, "")
-"""What the first element hangs from."""
+"""The root of the insertion tree."""
 
 
 class Rga(Growing, frozen=True):
-    """Entries say of each element, by the stamp of its insertion: what it hangs from, the element, and whether it was deleted.
+    """An RGA whose entries map the stamp of each insertion to (parent, element, is deleted).
 
-    Clients name an element by its index; replicas by its stamp. What is deleted stays as a place for others to hang from.
+    Clients address elements by index, and replicas by stamp. Deleted elements remain as tombstones.
     """
 
     actions: ClassVar[Actions] = {"insert": (int, object), "delete": (int, NoneType)}
 
     def prepare(self, update: Update) -> Update | None:
-        """With a stamp in place of the index: of the element that is deleted, or of the one to the left of the insertion.
+        """Replace the index with the stamp of the deleted element, or of the insertion's left neighbor.
 
-        A deletion names the element, too. Beyond the end there is nothing to delete, and an insertion appends.
+        A deletion also records the element. Beyond the end, a deletion is rejected and an insertion appends.
         """
         prepared = super().prepare(update)
         if prepared is None or not isinstance(update.key, int) or update.key < 0:
@@ -48,7 +48,6 @@ class Rga(Growing, frozen=True):
         return replace(update, key=stamp, argument=element)
 
     def delta(self, update: Update) -> Self:
-        """The new element, or the old one as deleted."""
         if update.action == "insert":
             return type(self)(((update.stamp, (update.key, update.argument, False)),))
         entries: dict[Any, Any] = dict(self.entries)
@@ -57,25 +56,24 @@ class Rga(Growing, frozen=True):
 
     @staticmethod
     def rank(value: Any) -> Any:
-        """Whether it was deleted."""
         return value[2]
 
     def shown(self) -> list[tuple[Stamp, Value]]:
-        """The elements that were not deleted, in order, with their stamps."""
+        """Return the (stamp, element) pairs that are not deleted, in order."""
         entries: dict[Any, Any] = dict(self.entries)
-        hanging = self.hanging()
-        ahead = [*hanging.get(START, ())]
+        children = self.hanging()
+        stack = [*children.get(START, ())]
         found = []
-        while ahead:
-            stamp = ahead.pop()
+        while stack:
+            stamp = stack.pop()
             _, element, is_deleted = entries[stamp]
             if not is_deleted:
                 found.append((stamp, element))
-            ahead += hanging.get(stamp, ())
+            stack += children.get(stamp, ())
         return found
 
     def hanging(self) -> Mapping[Stamp, list[Stamp]]:
-        """By element what hangs from it, the last one first to be shown."""
+        """Return the children of each element, in reverse display order."""
         entries: Any = self.entries
         found: dict[Stamp, list[Stamp]] = {}
         for stamp, (left, _, _) in entries:

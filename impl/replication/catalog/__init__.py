@@ -1,1 +1,1 @@
-"""A product catalog: one primary takes the writes, its replicas answer the reads."""
+"""A product catalog in which one primary accepts writes and the replicas serve reads."""

@@ -1,10 +1,10 @@
-"""The guide's catalog as it is written ("E-commerce Product Catalog"), its faults included.
+"""A port of the guide's "E-commerce Product Catalog", including its bugs.
 
-A `ProductDatabase` is a machine: the first node is the master, the others are the slaves. `ProductCatalog` is the object in
-front of them, with its mutex and its goroutines. What it does with a database under that one's lock is one call, and done
-there. A call that nobody answers leaves its operation without an answer: the guide knows no way on from there.
+Each `ProductDatabase` is a node: the first is the master and the others are the slaves. `ProductCatalog` is the client,
+with its mutex and goroutines. Each critical section on a database is one call to that node. If a call times out, the
+operation is indeterminate, because the guide does not handle that case.
 
-Prices are whole cents, and `LastUpdated` is left out: nothing reads it. Nothing is stored: a crash loses the struct.
+Prices are whole cents, and the unused `LastUpdated` is omitted. Nothing is persisted, so a crash loses all state.
 """
 
 from __future__ import annotations
@@ -18,18 +18,18 @@ from .messages import Listed
 from .products import merged
 
 EPOCH: Final = 1
-"""There is one master for ever; its notes say so."""
+"""The epoch in trace notes. It is constant because the master never changes."""
 
 
 class Put(Request, frozen=True):
-    """`products[product.ID] = product`; a pointer that goes to another machine is a copy."""
+    """`products[product.ID] = product`. The product is copied, since a pointer cannot cross nodes."""
 
     key: Value
     product: Listed
 
 
 class Update(Request, frozen=True):
-    """What `UpdateProduct` does with the master under its lock."""
+    """The critical section of `UpdateProduct` on the master."""
 
     key: Value
     updates: Value
@@ -48,7 +48,7 @@ class FindAll(Request, frozen=True):
 
 
 class ProductDatabase(SequentialNode):
-    """`ProductDatabase`. Its mutex has nothing to do: each call is one step."""
+    """`ProductDatabase`. Its mutex is omitted, because each call is one atomic step."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -62,7 +62,6 @@ class ProductDatabase(SequentialNode):
         self.tell()
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """What the front does with this database under its lock."""
         match message:
             case Put():
                 self.products[message.key] = message.product
@@ -78,14 +77,13 @@ class ProductDatabase(SequentialNode):
                 self.out.send(sender, Answer(message.msg_id, tuple(found)))
 
     def wrote(self, sender: NodeId, message: Request) -> None:
-        """The call returns. At the master this acknowledges a write, of which there is no log."""
+        """Reply to a write. The master also records the acknowledgment, with index 0 because there is no log."""
         self.tell()
         if self.is_master:
             self.out.note("acknowledged", 0, EPOCH, sender, message.msg_id)
         self.out.send(sender, Answer(message.msg_id))
 
     def tell(self) -> None:
-        """Note what is there from now on."""
         self.out.note("state", str([self.products[key] for key in sorted(self.products)]), {})
 
 
@@ -98,40 +96,39 @@ class ProductCatalog(SequentialClient):
         self.mutex = Lock(self)
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """The method that the action is."""
         key, argument = invocation.key, invocation.argument
         match invocation.action, argument:
             case "add", (str(name), int(price), int(stock)):
-                answer = await self.add_product((key, name, price, stock))
+                reply = await self.add_product((key, name, price, stock))
             case "update", tuple():
-                answer = await self.update_product(key, argument)
+                reply = await self.update_product(key, argument)
             case "get", _:
-                answer = without_id(await self.get_product(key))
+                reply = without_id(await self.get_product(key))
             case "search", _:
-                answer = await self.search_products(str(key))
+                reply = await self.search_products(str(key))
             case _:
                 return "fail", f"the catalog has no {invocation.action}"
-        return ("ok", answer.result) if isinstance(answer, Answer) else refusal(answer)
+        return ("ok", reply.result) if isinstance(reply, Answer) else refusal(reply)
 
     # --- writes go to the master
 
     async def add_product(self, product: Listed) -> Reply:
         """`AddProduct`."""
         async with self.mutex:
-            answer = await self.call(self.master, Put(0, product[0], product))
-            if isinstance(answer, Answer):
+            reply = await self.call(self.master, Put(0, product[0], product))
+            if isinstance(reply, Answer):
                 self.spawn(self.replicate_to_slaves, product)
-        return answer
+        return reply
 
     async def update_product(self, key: Value, updates: Value) -> Reply:
-        """`UpdateProduct`: nil, whether there is such a product or not. What it replicates is read after the unlock."""
+        """`UpdateProduct`: succeeds even if the product is missing, and replicates a value read after the unlock."""
         async with self.mutex:
-            answer = await self.call(self.master, Update(0, key, updates))
-            if isinstance(answer, Answer):
+            reply = await self.call(self.master, Update(0, key, updates))
+            if isinstance(reply, Answer):
                 found = await self.call(self.master, Find(0, key))
                 if isinstance(found, Answer):
                     self.spawn(self.replicate_to_slaves, found.result)
-        return answer
+        return reply
 
     async def replicate_to_slaves(self, product: Listed) -> None:
         """`replicateToSlaves`: a goroutine for each slave."""
@@ -139,7 +136,7 @@ class ProductCatalog(SequentialClient):
             self.spawn(self.replicate_to, slave, product)
 
     async def replicate_to(self, slave: NodeId, product: Listed) -> None:
-        """The function in `replicateToSlaves`; `product.ID` of a nil pointer ends the process."""
+        """Run the goroutine of `replicateToSlaves`. If the product is nil, `product.ID` panics."""
         self.out.send(slave, Put(self.fresh(), product[0], product))
 
     # --- reads go to slaves
@@ -148,13 +145,13 @@ class ProductCatalog(SequentialClient):
         """`GetProduct`: the first healthy slave that has the product, else the master."""
         for slave in self.slaves:
             if self.is_slave_healthy(slave):
-                answer = await self.call(slave, Find(0, key))
-                if not isinstance(answer, Answer) or answer.result is not None:
-                    return answer
+                reply = await self.call(slave, Find(0, key))
+                if not isinstance(reply, Answer) or reply.result is not None:
+                    return reply
         return await self.call(self.master, Find(0, key))
 
     async def search_products(self, query: str) -> Reply:
-        """`SearchProducts`: whatever the first healthy slave finds."""
+        """`SearchProducts`: return the matches on the first healthy slave."""
         for slave in self.slaves:
             if self.is_slave_healthy(slave):
                 return await self.call(slave, FindAll(0, query.lower()))
@@ -165,7 +162,7 @@ class ProductCatalog(SequentialClient):
         return True
 
 
-def without_id(answer: Reply) -> Reply:
-    """The product that was asked for by its id."""
-    found: Any = answer.result if isinstance(answer, Answer) else None
-    return answer if found is None else Answer(answer.in_reply_to, found[1:])
+def without_id(reply: Reply) -> Reply:
+    """Remove the ID from the product in a reply."""
+    found: Any = reply.result if isinstance(reply, Answer) else None
+    return reply if found is None else Answer(reply.in_reply_to, found[1:])

@@ -1,4 +1,4 @@
-"""What a catalog holds, and how its replicas are asked."""
+"""The catalog's data types and its read request."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ Product: TypeAlias = tuple[str, int, int]
 """Name, price in cents, stock."""
 
 Listed: TypeAlias = tuple[Value, str, int, int]
-"""A product with its id before it."""
+"""A product preceded by its ID."""
 
 NOT_FOUND: Final = "not found"
-"""What an update or a removal answers when there is no such product; it changes nothing."""
+"""The result of updating or removing a product that does not exist."""
 
 
 class Consult(Request, frozen=True):
-    """A client reads at whatever node it likes.
+    """A read request, which any node may serve.
 
     Attributes:
-        action: `get`, with the id of a product as `key`, or `search`, with a word.
-        max_staleness_ns: how old an acknowledged write may be that the answer does not reflect; None: as old as it likes.
+        action: `get`, whose `key` is a product ID, or `search`, whose `key` is a word.
+        max_staleness_ns: The result must reflect all writes acknowledged at least this long ago. None means no bound.
     """
 
     action: str

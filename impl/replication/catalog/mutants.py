@@ -1,4 +1,4 @@
-"""The reference catalog with one rule broken in each: what the claims must find."""
+"""Mutants of the reference catalog. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -21,10 +21,9 @@ from .reference import Catalog
 
 
 class ReplicaAccepts(Catalog):
-    """A replica takes a write into its own log, and acknowledges it."""
+    """A replica appends a write to its own log and acknowledges it."""
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
-        """Do as if one were the primary."""
         if self.role == LEADER:
             super().on_write(sender, message, out)
             return
@@ -34,15 +33,14 @@ class ReplicaAccepts(Catalog):
 
 
 class SilentProducts(Products):
-    """Products whose commands never fail."""
+    """A state machine that does not report missing products."""
 
     def miss(self) -> Value:
-        """Nothing."""
         return None
 
 
 class AnswersNil(Catalog):
-    """Updating a product that does not exist answers what any update does."""
+    """Updating a product that does not exist reports success."""
 
     machine = SilentProducts
 
@@ -51,14 +49,13 @@ class AnswersNil(Catalog):
 
 
 class NoCatchUp(NoRetransmission, Catalog):
-    """Each entry is sent once, and a replica that did not get it never will."""
+    """Each entry is sent only once, so a replica that misses it never gets it."""
 
 
 class UnorderedApply(Catalog):
-    """A replica that gets several entries at once executes the last one first."""
+    """A replica applies a batch of entries in reverse order."""
 
     def apply_up_to(self, index: int, out: Outbox) -> None:
-        """In the wrong order."""
         for each in range(index, self.last_applied, -1):
             self.apply(each, self.log[each], out)
         self.last_applied = index
@@ -68,10 +65,9 @@ class UnorderedApply(Catalog):
 
 
 class ReadsAskPrimary(Catalog):
-    """Only the primary answers reads."""
+    """Only the primary serves reads."""
 
     def on_consult(self, sender: NodeId, message: Consult, out: Outbox) -> None:
-        """Say who that is."""
         if self.role == LEADER:
             super().on_consult(sender, message, out)
         else:
@@ -79,31 +75,29 @@ class ReadsAskPrimary(Catalog):
 
 
 class UntidyProducts(Products):
-    """Products whose index only grows."""
+    """A state machine that never removes words from its index."""
 
     def strike(self, key: Value, product: Any) -> None:
-        """Nothing."""
+        """Do nothing."""
 
 
 class StaleIndex(Catalog):
-    """A product is found by names that it no longer has."""
+    """A search finds a product by its former names."""
 
     machine = UntidyProducts
 
 
 class IgnoresBound(Catalog):
-    """A replica answers at once, however stale the answer may be."""
+    """A replica ignores the staleness bound of a read."""
 
-    def is_fresh(self, max_staleness_ns: int | None) -> bool:  # noqa: ARG002  # that is the fault
-        """Always."""
+    def is_fresh(self, max_staleness_ns: int | None) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
 class FirstReplicaOnly(CatalogClient):
-    """All clients read at the same node."""
+    """All clients read from the same node."""
 
     def next_replica(self) -> NodeId:
-        """The first."""
         return self.nodes[0]
 
 
@@ -111,18 +105,17 @@ class FirstReplicaOnly(CatalogClient):
 
 
 class PromotesBehind(NoLogFreshnessCheck, Catalog):
-    """A replica is promoted although others have more in their logs."""
+    """A replica is promoted even if others have more recent logs."""
 
 
 class NeverPromotes(NeverTimesOut, Catalog):
-    """Once there was a primary, all wait for it for ever."""
+    """No replica is promoted when the primary fails."""
 
 
 class KeepsActingAsPrimary(Catalog):
-    """Who was the primary once goes on as if it were, in the epoch of its successor."""
+    """A deposed primary keeps acting as the primary in its successor's epoch."""
 
     def step_down(self, out: Outbox) -> None:
-        """Not if one is the primary."""
         if self.role != LEADER:
             super().step_down(out)
 

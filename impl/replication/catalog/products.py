@@ -1,4 +1,4 @@
-"""The state of a catalog: products by id, and an index of the words in their names."""
+"""The catalog's state machine: products by ID, with an inverted index of the words in their names."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from .messages import NOT_FOUND, Listed, Product
 
 
 class Products(StateMachine):
-    """The products, as the commands of a log make them; a repeated command is executed once.
+    """The product state machine.
 
-    `add` takes a product, and replaces the one that has its id; `update` takes one with None for what stays as it is.
+    `add` inserts or replaces a product. `update` takes a product in which None marks the unchanged fields.
     """
 
     def __init__(self, sessions_max: int) -> None:
@@ -21,7 +21,7 @@ class Products(StateMachine):
         self.index: dict[str, set[Value]] = {}
 
     def understands(self, action: str, argument: Value) -> bool:
-        """Whether this is a command at all; a new product has all its fields."""
+        """Return whether the command is valid. `add` requires all fields."""
         match argument:
             case (str(), int(), int()):
                 return action in {"add", "update"}
@@ -30,7 +30,7 @@ class Products(StateMachine):
         return action == "remove"
 
     def load(self, image: StoreImage) -> None:
-        """Go on from a snapshot; the index is made anew."""
+        """Restore a snapshot and rebuild the index."""
         super().load(image)
         self.index = {}
         for key, product in self.data.items():
@@ -39,23 +39,22 @@ class Products(StateMachine):
     # --- reads
 
     def get(self, key: Value) -> Value:
-        """The product with this id, if there is one."""
         return self.data.get(key)
 
     def search(self, word: Value) -> tuple[Listed, ...]:
-        """The products with this word in their names, in any case, by id."""
+        """Return the products whose names contain the word, ignoring case, sorted by ID."""
         found = self.index.get(str(word).lower(), ())
         return tuple(listed for listed in self.listing() if listed[0] in found)
 
     def listing(self) -> tuple[Listed, ...]:
-        """All products, by id: equal where catalogs are."""
+        """Return all products sorted by ID, so that equal catalogs give equal results."""
         products: dict[Any, Any] = self.data
         return tuple((key, *products[key]) for key in sorted(products))
 
     # --- writes
 
     def execute(self, command: Command) -> Value:
-        """Change the catalog; answers nothing, or that there is no such product."""
+        """Execute a command. Return `NOT_FOUND` if it needs a product that does not exist, and None otherwise."""
         key, changes = command.key, command.argument
         product = self.data.pop(key, None)
         if product is not None:
@@ -68,23 +67,21 @@ class Products(StateMachine):
         return None
 
     def miss(self) -> Value:
-        """What a command answers that is about no product."""
+        """Return the result of a command on a missing product."""
         return NOT_FOUND
 
     # --- the index
 
     def enter(self, key: Value, product: Any) -> None:
-        """The product can be found by each word of its name."""
         for word in product[0].lower().split():
             self.index.setdefault(word, set()).add(key)
 
     def strike(self, key: Value, product: Any) -> None:
-        """It cannot any more."""
         for word in product[0].lower().split():
             self.index[word].discard(key)
 
 
 def merged(product: Any, changes: Any) -> Product:
-    """The product with these changes; None leaves a field as it is."""
+    """Return the product with the changes applied. None leaves a field unchanged."""
     name, price, stock = (old if new is None else new for old, new in zip(product, changes, strict=True))
     return name, price, stock

@@ -1,14 +1,13 @@
-"""A catalog with one primary: it takes the writes, every node answers reads, and one of them is promoted when it is lost.
+"""The reference catalog: one primary accepts writes, every node serves reads, and failover is automatic.
 
-The primary, its log and its successors are those of Raft (`impl.consensus.raft`): an epoch is a term, a promotion is an
-election, and only who has the newest log of a majority is promoted. With *synchronous* replication a write is acknowledged
-when a majority has it, so no promotion loses it. With *asynchronous* replication the primary acknowledges what only its
-own disk holds. Then all nodes show what stands in their logs, committed or not, and take it back when a new primary never
-heard of it.
+Replication and failover use Raft (`impl.consensus.raft`): an epoch is a term and a promotion is an election. With
+*synchronous* replication, a write is acknowledged once a majority has it, so no failover loses it. With *asynchronous*
+replication, the primary acknowledges a write once it is on its own disk. All nodes then expose uncommitted entries, and
+roll them back if a new primary does not have them.
 
-A read may say how stale its answer may be. A replica is sure of that by the rule for reads of followers (Ongaro,
-"Consensus: Bridging Theory and Practice", 6.4): it asks the primary how far the log goes, and the primary answers when a
-majority has confirmed that there is no other one. Whatever was acknowledged before the question is in the log up to there.
+A read may bound its staleness. A replica meets the bound with follower reads (Ongaro, "Consensus: Bridging Theory and
+Practice", 6.4): it asks the primary for a read index, and the primary replies after confirming its leadership with a
+majority. Every write acknowledged before that request is in the log up to the read index.
 """
 
 from __future__ import annotations
@@ -28,15 +27,15 @@ from .products import Products
 
 
 class Catalog(Raft):
-    """A node of the catalog.
+    """A catalog node.
 
-    Settings, besides those of Raft: `synchronous`.
+    Settings: `synchronous`, and those of Raft.
 
     Attributes:
-        shown: what reads see. It is the state machine of Raft, or, with asynchronous replication, a copy that is ahead.
-        shown_index: up to which entry of the log a copy has come.
-        asked_ns: when the primary was asked how far the log goes, if it has not answered yet, by the node's own clock.
-        sure: whoever has applied the log up to this index has all that was acknowledged before this time.
+        shown: The state that reads see: Raft's state machine or, with asynchronous replication, a copy that is ahead.
+        shown_index: The last log index applied to that copy.
+        asked_ns: The local time of the outstanding read index request, if any.
+        read_index: An (index, time) pair. The log up to the index has every write acknowledged before the time.
     """
 
     machine: ClassVar[type[StateMachine]] = Products
@@ -52,19 +51,17 @@ class Catalog(Raft):
         self.handlers |= {Consult: self.on_consult, Answer: self.on_answer, NotLeader: self.on_refusal}
 
     def on_start(self, out: Outbox) -> None:
-        """Show what is on the disk."""
         super().on_start(out)
         self.tell(out)
         self.run_ahead(out)
 
-    # --- what is shown
+    # --- the visible state
 
     def tell(self, out: Outbox) -> None:
-        """Note what reads see from now on."""
         out.note("state", str(self.shown.listing()), {})
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
-        """Show what is committed; whoever ran ahead has shown and answered it before."""
+        """Apply a committed entry. With asynchronous replication it is already visible and acknowledged."""
         if self.synchronous:
             super().apply(index, entry, out)
             if entry.command is not None:
@@ -73,35 +70,33 @@ class Catalog(Raft):
             self.store.apply(index, entry.command)
 
     def load(self, image: StoreImage) -> None:
-        """Go on from a snapshot."""
         super().load(image)
         self.fall_back(self.snapshot.index)
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
-        """Go on from the snapshot of the primary."""
         super().install(snapshot, out)
         self.tell(out)
         self.run_ahead(out)
 
     def fall_back(self, index: int) -> None:
-        """Show what has been committed up to this index, and nothing else."""
+        """Reset the visible state to the committed state at `index`."""
         self.shown, self.shown_index = self.store, index
         if not self.synchronous:
             self.shown = Products(self.store.sessions_max)
             self.shown.load(self.store.image())
 
     def append(self, entries: Sequence[Entry], out: Outbox) -> None:
-        """With asynchronous replication, an entry counts as soon as it is on the disk."""
+        """Append entries. With asynchronous replication they become visible once they are on disk."""
         super().append(entries, out)
         self.run_ahead(out)
 
     def truncate(self, first: int, out: Outbox) -> None:
-        """Take back what the new primary does not know."""
+        """Roll back the entries that the new primary does not have."""
         super().truncate(first, out)
         self.fall_back(self.last_applied)
 
     def run_ahead(self, out: Outbox) -> None:
-        """With asynchronous replication, execute all that is in the log; a primary acknowledges what is its own."""
+        """With asynchronous replication, expose the whole log. The primary acknowledges the entries of its term."""
         while not self.synchronous and self.shown_index < self.log.last_index:
             self.shown_index += 1
             entry = self.log[self.shown_index]
@@ -115,7 +110,7 @@ class Catalog(Raft):
     # --- reads
 
     def on_consult(self, sender: NodeId, message: Consult, out: Outbox) -> None:
-        """Answer from what is shown here, unless that may be too stale."""
+        """Serve a read from the visible state, unless that may be too stale."""
         if not self.is_fresh(message.max_staleness_ns):
             self.ask_primary(message.max_staleness_ns or 0, out)
             out.send(sender, NotLeader(message.msg_id, Error.TEMPORARILY_UNAVAILABLE, "may be too stale"))
@@ -125,9 +120,9 @@ class Catalog(Raft):
             out.send(sender, Answer(message.msg_id, self.shown.get(message.key)))
 
     def is_fresh(self, max_staleness_ns: int | None) -> bool:
-        """Whether this node is sure to show all that was acknowledged so long ago.
+        """Return whether the visible state certainly meets the staleness bound.
 
-        With asynchronous replication nobody is: somebody who was the primary may still acknowledge writes by itself.
+        With asynchronous replication it never does, because a deposed primary may still acknowledge writes.
         """
         if max_staleness_ns is None:
             return True
@@ -136,24 +131,24 @@ class Catalog(Raft):
         index, since_ns = self.sure
         return index <= self.last_applied and self.clock.monotonic_ns() - since_ns <= max_staleness_ns
 
-    def ask_primary(self, patience_ns: int, out: Outbox) -> None:
-        """Ask how far the log goes, unless an answer is due that would do; the time is the number of the question."""
+    def ask_primary(self, max_age_ns: int, out: Outbox) -> None:
+        """Request a read index, unless a recent enough request is outstanding. The current time is the request ID."""
         now = self.clock.monotonic_ns()
-        if self.leader is not None and (self.asked_ns is None or now - self.asked_ns > patience_ns):
+        if self.leader is not None and (self.asked_ns is None or now - self.asked_ns > max_age_ns):
             self.asked_ns = now
             out.send(self.leader, Read(now))
 
     def look_up(self, read: PendingRead) -> Value:
-        """The primary answers a replica: so far it must have come."""
+        """Return the read index for a replica's request."""
         return read.log_index
 
-    def on_answer(self, sender: NodeId, message: Answer, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """Whatever was acknowledged before the question is in the log up to there."""
+    def on_answer(self, sender: NodeId, message: Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+        """Record the read index that the primary returned."""
         if message.in_reply_to == self.asked_ns and isinstance(message.result, int):
             self.sure = message.result, self.asked_ns
             self.asked_ns = None
 
-    def on_refusal(self, sender: NodeId, message: NotLeader, out: Outbox) -> None:  # noqa: ARG002  # as all handlers
-        """It is the primary no longer; the next read asks again."""
+    def on_refusal(self, sender: NodeId, message: NotLeader, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+        """Clear the request that a former primary rejected, so that the next read sends a new one."""
         if message.in_reply_to == self.asked_ns:
             self.asked_ns = None

@@ -1,1 +1,1 @@
-"""User profiles that every node may change (`UserProfileSystem`)."""
+"""User profiles with multi-primary replication (`UserProfileSystem`)."""

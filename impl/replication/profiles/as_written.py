@@ -1,11 +1,11 @@
-"""The guide's user profiles as they are written ("Distributed User Profiles"), their faults included.
+"""A port of the guide's "Distributed User Profiles", including its bugs.
 
-A `UserDatabase` is a machine; what the others do with one under its mutex is one request to it, which it does at once.
-`UserProfileSystem` stands in front of the machines, with a mutex of its own. Nothing is stored: a crash loses the struct.
+Each `UserDatabase` is a node, and each critical section on it is one atomic request. `UserProfileSystem` is the client,
+with its own mutex. Nothing is persisted, so a crash loses all state.
 
-The guide registers two strategies and always asks for `last_write_wins`; the setting `resolver` asks for either. It changes
-users as a whole: to change a field, a client gets the user, writes the field, counts the version up, and says when, as
-`main` does. A read that names a node looks into that database, where the guide has no function for it.
+The guide registers two strategies but always uses `last_write_wins`; here the setting `resolver` selects one. Users are
+updated as a whole: like the guide's `main`, a client gets the user, sets the field, increments the version and sets the
+timestamp. A read that names a node reads that database, which the guide has no function for.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ...sequential import Lock, SequentialClient, SequentialNode, refusal
 
 
 class User(Message, frozen=True):
-    """`User`, without the name and the address, which nobody changes; the profile as sorted pairs."""
+    """`User`, without the name and address, which never change. The profile is a tuple of sorted pairs."""
 
     id: str
     profile: tuple[tuple[str, Value], ...] = ()
@@ -36,7 +36,7 @@ class Write(Request, frozen=True):
 
 
 class Replicate(Message, frozen=True):
-    """The function in `replicateToOtherMasters`, called at another master."""
+    """The goroutine of `replicateToOtherMasters`, as a call to another master."""
 
     user: User
 
@@ -48,14 +48,14 @@ class Read(Request, frozen=True):
 
 
 class Held(Reply, frozen=True):
-    """What a database holds, or nothing."""
+    """The user stored in a database, or None."""
 
     user: User | None = None
 
 
 Now: TypeAlias = Callable[[], int]
 Strategy: TypeAlias = Callable[[User, User, Now], User]
-"""`ConflictStrategy`; a strategy may look at the clock."""
+"""`ConflictStrategy`. A strategy may read the clock."""
 
 
 def last_write_wins(user1: User, user2: User, _now: Now) -> User:
@@ -90,7 +90,6 @@ class UserDatabase(SequentialNode):
         self.strategy = STRATEGIES[context.settings["resolver"]]
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """What is done with this database under its mutex."""
         match message:
             case Write():
                 self.hold(message.user)
@@ -101,7 +100,7 @@ class UserDatabase(SequentialNode):
                 self.replicate(message.user)
 
     def replicate(self, user: User) -> None:
-        """The function in `replicateToOtherMasters`: users of equal versions are no conflict to it."""
+        """Apply a replicated user, as in `replicateToOtherMasters`. Equal versions are not treated as a conflict."""
         existing = self.users.get(user.id)
         if existing is not None and existing.version != user.version:
             user = self.strategy(existing, user, self.context.clock.wall_ns)
@@ -123,7 +122,6 @@ class UserProfileSystem(SequentialClient):
         self.mutex = Lock(self)
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """What a client does with this object."""
         user_id, _, name = str(invocation.key).partition(".")
         if invocation.action == "get":
             masters = (invocation.node,) if invocation.node else self.masters
@@ -140,25 +138,25 @@ class UserProfileSystem(SequentialClient):
         return await self.update_user(changed)
 
     async def get_user(self, user_id: str, masters: tuple[NodeId, ...]) -> User | None:
-        """`GetUser`: from the first master that has it; one that does not answer has nothing."""
+        """`GetUser`: return the user from the first master that has it, skipping masters that time out."""
         for master in masters:
-            answer = await self.call(master, Read(0, user_id))
-            if isinstance(answer, Held) and answer.user is not None:
-                return answer.user
+            reply = await self.call(master, Read(0, user_id))
+            if isinstance(reply, Held) and reply.user is not None:
+                return reply.user
         return None
 
     async def update_user(self, user: User) -> tuple[Outcome, Value]:
-        """`UpdateUser`: the first master is taken to be the local one, whoever asks."""
+        """`UpdateUser`: always treats the first master as the local one."""
         async with self.mutex:
-            answer = await self.call(self.masters[0], Write(0, user))
+            reply = await self.call(self.masters[0], Write(0, user))
             self.spawn(self.replicate_to_other_masters, user)
-        return ("ok", None) if isinstance(answer, Held) else refusal(answer)
+        return ("ok", None) if isinstance(reply, Held) else refusal(reply)
 
     async def replicate_to_other_masters(self, user: User) -> None:
-        """`replicateToOtherMasters`: one goroutine for each. Nobody looks whether it succeeds."""
+        """`replicateToOtherMasters`: start a goroutine for each master, and ignore failures."""
         for master in self.masters[1:]:
             self.spawn(self.replicate_to, master, user)
 
     async def replicate_to(self, master: NodeId, user: User) -> None:
-        """The function in `replicateToOtherMasters`, as far as this process: it calls the other master."""
+        """Run the sender's half of the goroutine in `replicateToOtherMasters`."""
         self.out.send(master, Replicate(user))

@@ -1,4 +1,4 @@
-"""The client of user profiles: somebody at one of the primaries."""
+"""The profile client, which talks to one primary at a time."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from .messages import Done, Found, Get, Put
 
 
 class ProfileClient(SequentialClient):
-    """Actions: put (argument: a value) and get; the key is a user and a field, such as "ann.city".
+    """Actions: put (argument: a value) and get. The key is a user and a field, such as "ann.city".
 
-    It turns to the node that the operation names, else to that of the operation before, and asks until it is answered.
+    The client contacts the invocation's node, or else the previous one, and retries until it gets a reply.
     """
 
     def __init__(self, context: Context) -> None:
@@ -19,14 +19,13 @@ class ProfileClient(SequentialClient):
         self.home: NodeId = context.rng.choice(context.peers)
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """Ask one primary."""
         self.home = invocation.node or self.home
         user, _, name = str(invocation.key).partition(".")
         request = Get(0, user, name) if invocation.action == "get" else Put(0, user, name, invocation.argument)
-        answer = await self.insist(self.home, request, every_ns=self.retry_ns)
-        match answer:
+        reply = await self.insist(self.home, request, every_ns=self.retry_ns)
+        match reply:
             case Done():
                 return "ok", None
             case Found(value=value):
                 return "ok", value
-        return refusal(answer)
+        return refusal(reply)

@@ -1,4 +1,4 @@
-"""What the primaries of user profiles and their clients say to each other."""
+"""Messages between profile nodes and clients."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import TypeAlias
 from ...node import Message, NodeId, Reply, Request, Value
 
 Stamp: TypeAlias = tuple[int, NodeId]
-"""When and where a field was written: milliseconds, and the node, which decides between equal ones."""
+"""The timestamp of a write: milliseconds, and the node as a tiebreaker."""
 
 
 class Field(Message, frozen=True):
@@ -19,34 +19,33 @@ class Field(Message, frozen=True):
 
 
 class Profile(Message, frozen=True):
-    """What is known of a user; fields are in the order of their names, and nobody has two of one name."""
+    """A user's profile. Its fields have unique names and are sorted by name."""
 
     user: str
     fields: tuple[Field, ...] = ()
 
     def field(self, name: str) -> Field | None:
-        """The field of that name, if there is one."""
         return next((field for field in self.fields if field.name == name), None)
 
     @property
     def parts(self) -> tuple[str, tuple[tuple[str, Value, Stamp], ...]]:
-        """The profile as plain values, for notes; `of` makes it again."""
+        """The profile as plain values, for trace notes. `of` is the inverse."""
         return self.user, tuple((field.name, field.value, field.stamp) for field in self.fields)
 
     @classmethod
     def of(cls, parts: tuple[str, tuple[tuple[str, Value, Stamp], ...]]) -> Profile:
-        """The profile that has these parts."""
+        """Build a profile from its `parts`."""
         user, fields = parts
         return cls(user, tuple(Field(*field) for field in fields))
 
     @property
     def stamps(self) -> tuple[Stamp, ...]:
-        """Those of its fields; two profiles of a user that have the same ones are equal."""
+        """The timestamps of the fields. Two profiles of a user with the same stamps are equal."""
         return tuple(field.stamp for field in self.fields)
 
 
 class Put(Request, frozen=True):
-    """A client changes one field."""
+    """A request to write one field."""
 
     user: str
     name: str
@@ -54,30 +53,30 @@ class Put(Request, frozen=True):
 
 
 class Done(Reply, frozen=True):
-    """The change is made, and will not be forgotten."""
+    """Acknowledges that the write is durable."""
 
 
 class Get(Request, frozen=True):
-    """A client asks for one field."""
+    """A request to read one field."""
 
     user: str
     name: str
 
 
 class Found(Reply, frozen=True):
-    """Its value; null where the user, or the field, is not known."""
+    """The field's value, or null if the user or field is unknown."""
 
     value: Value
 
 
 class Profiles(Message, frozen=True):
-    """Copies for another primary, which tells the sender what it has besides, unless they are such an answer."""
+    """Profiles for another primary, which replies with any newer data unless `is_answer` is set."""
 
     profiles: tuple[Profile, ...]
     is_answer: bool = False
 
 
 class Summary(Message, frozen=True):
-    """What a primary has: it asks for what it lacks."""
+    """An anti-entropy request with the timestamps of the sender's profiles."""
 
     users: tuple[tuple[str, tuple[Stamp, ...]], ...]

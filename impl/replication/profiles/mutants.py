@@ -1,4 +1,4 @@
-"""The reference with one rule broken in each: what the claims must find."""
+"""Mutants of the reference profile store. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -11,10 +11,9 @@ from .resolvers import RESOLVERS, Resolver, changed_last, last_write_wins
 
 
 class FirstOnly(ProfileNode):
-    """Only the first primary takes changes."""
+    """Only the first primary accepts writes."""
 
     def on_put(self, client: NodeId, request: Put, out: Outbox) -> None:
-        """Refuse it, unless this is the first."""
         if self.id == self.context.peers[0]:
             super().on_put(client, request, out)
         else:
@@ -22,7 +21,7 @@ class FirstOnly(ProfileNode):
 
 
 def tie_takes_second(resolver: Resolver) -> Resolver:
-    """Look at the time alone, and take the second of two profiles that were changed in the same millisecond."""
+    """Wrap a resolver so that it returns the second profile if both were changed in the same millisecond."""
 
     def resolve(one: Profile, other: Profile) -> Profile:
         return other if changed_last(one)[0] == changed_last(other)[0] else resolver(one, other)
@@ -31,7 +30,7 @@ def tie_takes_second(resolver: Resolver) -> Resolver:
 
 
 class TieTakesSecond(ProfileNode):
-    """Of two profiles that were changed in the same millisecond, takes the second one that it looks at: its own."""
+    """Keeps its own profile if both were changed in the same millisecond."""
 
     resolvers: ClassVar = {name: tie_takes_second(resolver) for name, resolver in RESOLVERS.items()}
 
@@ -43,22 +42,22 @@ def merge_keeps_first(one: Profile, other: Profile) -> Profile:
 
 
 class MergeKeepsFirst(ProfileNode):
-    """Of a field that both have, keeps the value of the first profile that it looks at, whichever is older."""
+    """Resolves a conflicting field in favor of the first profile, regardless of timestamps."""
 
     resolvers: ClassVar = dict.fromkeys(RESOLVERS, merge_keeps_first)
 
 
 class WholeRecord(ProfileNode):
-    """Takes the profile that was changed last as a whole, whatever the resolver."""
+    """Always keeps the most recently changed profile as a whole, ignoring the configured resolver."""
 
     resolvers: ClassVar = dict.fromkeys(RESOLVERS, last_write_wins)
 
 
 class NoAntiEntropy(ProfileNode):
-    """Sends each change once, and repairs nothing."""
+    """Sends each change once, without anti-entropy."""
 
     def repair(self, out: Outbox) -> None:
-        """Nothing is asked for."""
+        """Do nothing."""
 
 
 MUTANTS = (FirstOnly, TieTakesSecond, MergeKeepsFirst, WholeRecord, NoAntiEntropy)

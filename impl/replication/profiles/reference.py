@@ -1,10 +1,11 @@
-"""User profiles with several primaries: every node takes changes, and all of them agree in the end.
+"""The reference profile store: every node accepts writes, and all nodes eventually converge.
 
-A change is acknowledged when it is on the disk of the node that took it, and then sent to the others; what gets lost is
-repaired by anti-entropy (Demers and others, "Epidemic algorithms for replicated database maintenance", 1987, section 1.3).
-Stamps are hybrid clocks (Kulkarni and others, "Logical physical clocks", 2014, section 3): the node's own wall clock, but
-later than every stamp that it has seen of that user, so that a change that has seen another one always wins over it. Between
-changes that have not seen each other, the clocks decide, right or wrong.
+A node acknowledges and broadcasts a write once it is on its own disk. Lost messages are recovered by anti-entropy
+(Demers et al., "Epidemic algorithms for replicated database maintenance", 1987, section 1.3).
+
+Timestamps are hybrid logical clocks (Kulkarni et al., "Logical physical clocks", 2014, section 3): the wall-clock time,
+raised above every timestamp seen for that user. A write therefore wins over those that it has seen. Concurrent writes
+are ordered by the wall clocks, even if these are wrong.
 """
 
 from __future__ import annotations
@@ -17,21 +18,21 @@ from .messages import Done, Field, Found, Get, Profile, Profiles, Put, Stamp, Su
 from .resolvers import RESOLVERS, Resolver, changed_last
 
 REQUESTS_MAX: Final = 32
-"""So many clients that changed a profile last are known by their last request; a client has one request at a time."""
+"""The number of recent clients per profile whose last request ID is stored for deduplication."""
 
 
 class Entry(Message, frozen=True):
-    """A profile on the disk, with the requests that changed it here last: one record, since a crash may part two."""
+    """A stored profile with the requests that last changed it here, in one record so that they persist atomically."""
 
     profile: Profile
     requests: tuple[tuple[NodeId, int], ...] = ()
 
 
 class ProfileNode:
-    """One primary.
+    """A primary.
 
-    Settings: `resolver`, one of `resolvers.RESOLVERS`; `anti_entropy_ns`, the period; `batch_max`, how many users one
-    summary is about.
+    Settings: `resolver` (a key of `resolvers.RESOLVERS`), `anti_entropy_ns` (the period) and `batch_max` (the maximum
+    number of users per summary).
     """
 
     resolvers: ClassVar[Mapping[str, Resolver]] = RESOLVERS
@@ -48,16 +49,15 @@ class ProfileNode:
         }
         self.turn = 0
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
-        """Tell what came back from the disk, and begin with anti-entropy at a moment of its own."""
+        """Record the recovered profiles in the trace, and start anti-entropy at a random offset."""
         for entry in self.entries.values():
             self.tell(entry.profile, out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Answer a client, or come to terms with another primary."""
         match message:
             case Put():
                 self.on_put(sender, message, out)
@@ -70,14 +70,13 @@ class ProfileNode:
                 self.on_summary(sender, message.users, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
-        """A period of anti-entropy is over: ask the next primary in turn."""
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
-    # --- changes
+    # --- writes
 
     def on_put(self, client: NodeId, request: Put, out: Outbox) -> None:
-        """Make the change, once for each request; it is acknowledged and sent on when it is on the disk."""
+        """Apply a write once per request. It is replicated and acknowledged only after it is durable."""
         if not self.is_repeated(client, request):
             profile = self.changed(self.profile(request.user), request)
             self.keep(profile, out, request=(client, request.msg_id))
@@ -88,43 +87,43 @@ class ProfileNode:
         out.send(client, Done(request.msg_id))
 
     def is_repeated(self, client: NodeId, request: Put) -> bool:
-        """Whether that request, or a later one of that client, has been heeded."""
+        """Return whether this request, or a later one from the same client, was already applied."""
         entry = self.entries.get(request.user)
         return entry is not None and dict(entry.requests).get(client, 0) >= request.msg_id
 
     def changed(self, profile: Profile, request: Put) -> Profile:
-        """The profile with that field."""
+        """Return the profile with the request's field written."""
         fields = {field.name: field for field in profile.fields}
         fields[request.name] = Field(request.name, request.value, self.stamp(profile))
         return Profile(profile.user, tuple(fields[name] for name in sorted(fields)))
 
     def stamp(self, profile: Profile) -> Stamp:
-        """Now, but later than anything that was seen of that user."""
+        """Return the current time, raised above every timestamp in the profile."""
         return max(self.context.clock.wall_ns() // MS, changed_last(profile)[0] + 1), self.id
 
-    # --- coming to terms
+    # --- replication
 
     def on_profiles(self, sender: NodeId, message: Profiles, out: Outbox) -> None:
-        """Take in what is new, and tell the sender what it lacks."""
+        """Merge the received profiles, and reply with those for which the sender is behind."""
         lacking = []
-        news = []
+        updated = []
         for theirs in message.profiles:
             mine = self.profile(theirs.user)
             resolved = self.resolve(theirs, mine)
             if resolved != mine:
                 self.keep(resolved, out)
-                news.append(resolved)
+                updated.append(resolved)
             if resolved != theirs:
                 lacking.append(resolved)
-        if news:
+        if updated:
             out.sync()
-        for profile in news:
+        for profile in updated:
             self.tell(profile, out)
         if lacking and not message.is_answer:
             out.send(sender, Profiles(tuple(lacking), is_answer=True))
 
     def repair(self, out: Outbox) -> None:
-        """Tell the next primary in turn what this one has, some users at a time."""
+        """Run one anti-entropy round with the next peer, for the next batch of users."""
         if not self.others:
             return
         users = sorted(self.entries)
@@ -138,20 +137,20 @@ class ProfileNode:
         self.turn += 1
 
     def on_summary(self, sender: NodeId, users: Sequence[tuple[str, tuple[Stamp, ...]]], out: Outbox) -> None:
-        """Send those of these profiles that are different here; the answer brings what this node lacks."""
+        """Send the profiles that differ from the summary. The reply brings what this node is missing."""
         different = tuple(self.profile(user) for user, stamps in users if self.profile(user).stamps != stamps)
         if different:
             out.send(sender, Profiles(different))
 
-    # --- what is kept
+    # --- storage
 
     def profile(self, user: str) -> Profile:
-        """What is known of a user; nothing, where nobody has written."""
+        """Return the user's profile, which is empty for an unknown user."""
         entry = self.entries.get(user)
         return Profile(user) if entry is None else entry.profile
 
     def keep(self, profile: Profile, out: Outbox, *, request: tuple[NodeId, int] | None = None) -> None:
-        """Write it to the disk; the caller syncs before anybody can see that."""
+        """Write a profile to disk. The caller must sync before it becomes visible."""
         known = self.entries.get(profile.user)
         requests: Mapping[NodeId, int] = dict(known.requests) if known else {}
         if request is not None:
@@ -161,6 +160,6 @@ class ProfileNode:
         out.store(profile.user, entry)
 
     def tell(self, profile: Profile, out: Outbox) -> None:
-        """Note the profile as it is on the disk now, and which writes it stands for."""
+        """Record the durable profile, and the writes that it includes, in the trace."""
         out.note("merged", tuple((profile.user, *stamp) for stamp in profile.stamps))
         out.note("state", profile.parts, {})

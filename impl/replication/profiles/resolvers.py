@@ -1,6 +1,6 @@
-"""How two profiles of a user that were changed apart become one.
+"""Conflict resolution for concurrently changed profiles.
 
-Both are joins: commutative, associative and idempotent, so that primaries agree in whatever order they hear of changes.
+Both resolvers are joins (commutative, associative and idempotent), so primaries converge in any delivery order.
 """
 
 from __future__ import annotations
@@ -16,17 +16,17 @@ NEVER: Final[Stamp] = (0, "")
 
 
 def last_write_wins(one: Profile, other: Profile) -> Profile:
-    """The profile that was changed last, as a whole; what was changed in the other one meanwhile is lost."""
+    """Return the most recently changed profile as a whole. Concurrent changes to the other one are lost."""
     return max(one, other, key=changed_last)
 
 
 def changed_last(profile: Profile) -> Stamp:
-    """The stamp of its last change; each change makes another one, so it tells two profiles of a user apart."""
+    """Return the timestamp of the last change, which identifies this version of the user's profile."""
     return max(profile.stamps, default=NEVER)
 
 
 def field_merge(one: Profile, other: Profile) -> Profile:
-    """Of each field the value that was written last; changes to different fields are both kept."""
+    """Keep the latest value of each field, so that changes to different fields both survive."""
     fields = {field.name: field for field in one.fields}
     for field in other.fields:
         mine = fields.get(field.name)

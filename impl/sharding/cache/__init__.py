@@ -1,1 +1,1 @@
-"""A distributed cache: values by key on the shard that a hash names (`DistributedCache`)."""
+"""A distributed cache with hash-based sharding (`DistributedCache`)."""

@@ -1,8 +1,8 @@
-"""The guide's cache as it is written ("Distributed Cache System"), its faults included.
+"""A port of the guide's "Distributed Cache System", including its bugs.
 
-A `CacheShard` is a machine. What `DistributedCache` does with one under its mutex is one request to it; `Get` locks twice
-more, but the entry that it looks at is the one that it found, so the three sections are one here, too. Nothing is stored: a
-crash loses the struct.
+Each `CacheShard` is a node, and each critical section of `DistributedCache` on it is one request. `Get` has three
+critical sections, which are merged here because they all use the entry found in the first. Nothing is persisted, so a
+crash loses all state.
 """
 
 from __future__ import annotations
@@ -46,13 +46,13 @@ class Delete(Request, frozen=True):
 
 
 class Returned(Reply, frozen=True):
-    """What the method returns; 'key not found' and 'key expired' are null."""
+    """The result of a method. 'key not found' and 'key expired' are null."""
 
     value: Value = None
 
 
 def hash_func(key: str, shards: Sequence[NodeId]) -> NodeId:
-    """`hashFunc`, and the shard with that number: the sum of the characters, modulo how many shards there are."""
+    """`hashFunc`: return the shard at the sum of the key's characters modulo the number of shards."""
     return shards[sum(map(ord, key)) % len(shards)]
 
 
@@ -65,13 +65,12 @@ class CacheShard:
         self.data: dict[str, CacheEntry] = {}
 
     def on_start(self, out: Outbox) -> None:
-        """Nothing."""
+        """Do nothing."""
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Nothing: there are no timers."""
+        """Do nothing; the shard sets no timers."""
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """The method that a request calls."""
         match message:
             case Set():
                 self.set(message.key, message.value, message.ttl_ns, out)
@@ -105,7 +104,7 @@ class CacheShard:
         return entry.value
 
     def evict_entry(self, key: str, out: Outbox) -> None:
-        """`evictEntry`: the oldest one, by its creation."""
+        """`evictEntry`: evict the entry that was created first."""
         oldest = min(self.data.values(), key=lambda entry: entry.created_at, default=None)
         if oldest is not None:
             del self.data[oldest.key]
@@ -132,8 +131,8 @@ class DistributedCache(SequentialClient):
                 request = Delete(0, key)
             case _:
                 return "fail", f"the guide's cache has no {invocation.action}"
-        answer = await self.call(self.get_shard_for_key(key), request)
-        return ("ok", answer.value) if isinstance(answer, Returned) else refusal(answer)
+        reply = await self.call(self.get_shard_for_key(key), request)
+        return ("ok", reply.value) if isinstance(reply, Returned) else refusal(reply)
 
     def get_shard_for_key(self, key: str) -> NodeId:
         """`getShardForKey`."""

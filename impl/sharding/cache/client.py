@@ -9,12 +9,13 @@ from .placement import rendezvous
 
 
 class CacheClient(SequentialClient):
-    """Actions: set (argument: a value), get and delete, with a key; resize (argument: how many nodes are to be shards).
+    """Actions: set (argument: a value), get and delete, each with a key; resize (argument: the number of shards).
 
-    It learns from refusals which view is in force, and which life of a shard it talks to. A request that was refused once
-    is made again; one that was sent more than once and then refused may have been heeded by an earlier life.
+    The client learns the active view and each shard's incarnation from rejections. It reissues a request that was
+    rejected on its first attempt. One that was rejected after a retry is indeterminate, because an earlier incarnation
+    may have executed it.
 
-    Settings: `ttl_ns`, for how long values are to be kept; `retry_ns`.
+    Settings: `ttl_ns` (the time to live of values) and `retry_ns`.
     """
 
     def __init__(self, context: Context) -> None:
@@ -25,30 +26,29 @@ class CacheClient(SequentialClient):
         self.lives: dict[NodeId, int] = {}
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """Ask the shard of the key, until somebody heeds the request."""
+        """Send the request to the key's shard, following redirects until it is executed."""
         if invocation.action == "resize":
-            answer = await self.insist(
+            reply = await self.insist(
                 invocation.node or self.context.peers[0],
                 Resize(0, invocation.argument if isinstance(invocation.argument, int) else 1),
                 every_ns=self.retry_ns,
             )
-            return ("ok", None) if isinstance(answer, Resized) else refusal(answer)
+            return ("ok", None) if isinstance(reply, Resized) else refusal(reply)
         key = str(invocation.key)
         shard = rendezvous(key, self.context.peers[: self.view[2] or self.context.settings["shards"]])
         while True:
-            answer = await self.insist(shard, self.request(invocation, key, shard), every_ns=self.retry_ns)
-            if not isinstance(answer, Elsewhere):
-                return ("ok", answer.value) if isinstance(answer, Held) else refusal(answer)
-            self.view = max(self.view, answer.view)
-            self.lives[shard] = answer.life
-            shard = answer.shard
+            reply = await self.insist(shard, self.request(invocation, key, shard), every_ns=self.retry_ns)
+            if not isinstance(reply, Elsewhere):
+                return ("ok", reply.value) if isinstance(reply, Held) else refusal(reply)
+            self.view = max(self.view, reply.view)
+            self.lives[shard] = reply.life
+            shard = reply.shard
 
     def request(self, invocation: Invocation, key: str, shard: NodeId) -> Addressed:
-        """What the action means."""
-        life = self.lives.get(shard, 0)
+        incarnation = self.lives.get(shard, 0)
         match invocation.action:
             case "set":
-                return Set(0, key, self.view, life, invocation.argument, self.ttl_ns)
+                return Set(0, key, self.view, incarnation, invocation.argument, self.ttl_ns)
             case "delete":
-                return Delete(0, key, self.view, life)
-        return Get(0, key, self.view, life)
+                return Delete(0, key, self.view, incarnation)
+        return Get(0, key, self.view, incarnation)

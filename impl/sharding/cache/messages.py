@@ -1,4 +1,4 @@
-"""What the shards of the cache and their clients say to each other."""
+"""Messages between cache shards and clients."""
 
 from __future__ import annotations
 
@@ -7,21 +7,20 @@ from typing import TypeAlias
 from ...node import Error, Message, NodeId, Reply, Request, Value
 
 View: TypeAlias = tuple[int, NodeId, int]
-"""Which nodes are shards: the number of the view, who made it, and how many nodes, counted from the first. Later ones are
-larger."""
+"""A shard configuration: (view number, proposer, n), in which the first n nodes are shards. Later views are greater."""
 
 FIRST_VIEW: View = (0, "", 0)
-"""Before anybody made another one: as many shards as the settings say."""
+"""The initial view, which takes the number of shards from the settings."""
 
 
 class Addressed(Request, frozen=True):
-    """A request about a key, to a shard as its client knows it.
+    """A request for a key, addressed to a specific view and incarnation of a shard.
 
     Attributes:
-        key: what it is about.
-        view: by which the client chose the shard.
-        life: of the shard; a request that was meant for another life of it must not be heeded, since what it followed on is
-            gone.
+        key: The key.
+        view: The view in which the client chose the shard.
+        life: The shard's incarnation. Any other incarnation must reject the request, because it has lost the state that
+            preceded it.
     """
 
     key: str
@@ -30,7 +29,7 @@ class Addressed(Request, frozen=True):
 
 
 class Set(Addressed, frozen=True):
-    """`Set`: keep a value for so long."""
+    """`Set`: store a value for `ttl_ns`."""
 
     value: Value
     ttl_ns: int
@@ -45,18 +44,18 @@ class Delete(Addressed, frozen=True):
 
 
 class Held(Reply, frozen=True):
-    """What the shard holds now, or held until now; null where it holds nothing."""
+    """The result of a request: the value that was read, or null."""
 
     value: Value = None
 
 
 class Elsewhere(Error, frozen=True):
-    """The request was not heeded: it was meant for another view, for another life, or for another shard.
+    """Rejects a request that was addressed to another view, incarnation or shard.
 
     Attributes:
-        view: that the sender goes by.
-        life: its present one.
-        shard: where the key belongs.
+        view: The sender's active view.
+        life: The sender's current incarnation.
+        shard: The shard that owns the key.
     """
 
     view: View = FIRST_VIEW
@@ -65,28 +64,28 @@ class Elsewhere(Error, frozen=True):
 
 
 class Resize(Request, frozen=True):
-    """Let there be so many shards."""
+    """A request to change the number of shards."""
 
     shards: int
 
 
 class Resized(Reply, frozen=True):
-    """There are."""
+    """Acknowledges that the new view is active."""
 
 
 class Prepare(Message, frozen=True):
-    """Stop to serve the keys that belong to others by that view; they may soon be served there."""
+    """Asks the receiver to stop serving the keys that this view assigns to other nodes."""
 
     view: View
 
 
 class Prepared(Message, frozen=True):
-    """The sender has, and by the latest view that it has heard of."""
+    """The reply to `Prepare`, with the latest view that the sender has promised."""
 
     view: View
 
 
 class Activate(Message, frozen=True):
-    """All nodes are prepared: serve by this view."""
+    """Announces that all nodes have promised this view, so that it is now active."""
 
     view: View

@@ -1,4 +1,4 @@
-"""The reference with one rule broken in each: what the claims must find."""
+"""Mutants of the reference cache. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -14,92 +14,85 @@ from .shelf import Shelf
 
 
 class _OldestFirst(Shelf):
-    """Forgets who was used."""
+    """Ignores how recently entries were used."""
 
     def victim(self) -> str:
-        """The entry that was created first."""
         return min(self.entries, key=lambda key: self.entries[key][1])
 
 
 class EvictsOldest(CacheNode):
-    """Evicts the entry that was created first, however often it was used."""
+    """Evicts the oldest entry instead of the least recently used one."""
 
     shelf: ClassVar = _OldestFirst
 
 
 class _Bottomless(Shelf):
-    """Has room for all."""
+    """Has no capacity limit."""
 
-    def is_full_for(self, key: str) -> bool:  # noqa: ARG002  # that is the fault
-        """Never."""
+    def is_full_for(self, key: str) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
 class NoEviction(CacheNode):
-    """Keeps whatever it is given."""
+    """Never evicts an entry."""
 
     shelf: ClassVar = _Bottomless
 
 
 class _Pushing(Shelf):
-    """Makes room where there is some."""
+    """Evicts at capacity even if the key is already present."""
 
-    def is_full_for(self, key: str) -> bool:  # noqa: ARG002  # that is the fault
-        """Look at the number of entries alone."""
+    def is_full_for(self, key: str) -> bool:  # noqa: ARG002  # the deliberate bug
         return len(self.entries) >= self.capacity
 
 
 class EvictsOnUpdate(CacheNode):
-    """Evicts an entry for a key that is there already."""
+    """Evicts an entry when an existing key is updated."""
 
     shelf: ClassVar = _Pushing
 
 
 class _Timeless(Shelf):
-    """Keeps entries for ever."""
+    """Never expires an entry."""
 
-    def is_expired(self, expires_ns: int, now_ns: int) -> bool:  # noqa: ARG002  # that is the fault
-        """Never."""
+    def is_expired(self, expires_ns: int, now_ns: int) -> bool:  # noqa: ARG002  # the deliberate bug
         return False
 
 
 class IgnoresTtl(CacheNode):
-    """Serves values that have expired."""
+    """Serves expired values."""
 
     shelf: ClassVar = _Timeless
 
 
 class ServesStaleAfterDelete(CacheNode):
-    """Acknowledges a delete, and goes on to serve the value."""
+    """Acknowledges a delete but keeps serving the value."""
 
     def forget(self, key: str, out: Outbox) -> None:
         """Do nothing."""
 
 
 class AsksNobody(CacheNode):
-    """Serves by a new view at once, when others still serve by the old one."""
+    """Activates a new view immediately, while other nodes still serve the old one."""
 
     def activate_if_all_agree(self, out: Outbox) -> None:
-        """Take their agreement for granted."""
         self.agreed = set(self.nodes)
         super().activate_if_all_agree(out)
 
 
 class SumOfCharacters(CacheNode):
-    """Numbers keys by the sum of their characters: those with the same letters have one number."""
+    """Hashes a key by the sum of its characters, so anagrams collide."""
 
     @staticmethod
     def place(key: str, shards: Sequence[NodeId]) -> NodeId:
-        """The shard with the highest weight for that number."""
         return rendezvous(str(sum(map(ord, key))), shards)
 
 
 class Modulo(CacheNode):
-    """Divides the number of a key by how many shards there are."""
+    """Places a key by its hash modulo the number of shards."""
 
     @staticmethod
     def place(key: str, shards: Sequence[NodeId]) -> NodeId:
-        """The shard with the number that is left."""
         return shards[crc32(key.encode()) % len(shards)]
 
 

@@ -1,8 +1,8 @@
-"""Which shard a key belongs to: the one with the highest weight for it.
+"""Key placement by rendezvous hashing.
 
-Rendezvous hashing (Thaler and Ravishankar, "Using name-based mappings to increase hit rates", 1998, section 2.2): every
-shard has a weight for every key, so a shard that comes takes only the keys for which its weight is the highest, and one that
-goes gives away only its own.
+Source: Thaler and Ravishankar, "Using name-based mappings to increase hit rates" (1998), section 2.2. Each key belongs
+to the shard with the highest weight for it. Adding or removing a shard therefore moves only that shard's keys. A lookup
+takes time linear in the number of shards.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from typing import Final
 
 MASK: Final = 2**64 - 1
 ODD: Final = 0x9E3779B97F4A7C15
-"""2^64 over the golden ratio: multiplying by it spreads what two numbers differ in over the high bits."""
+"""2^64 divided by the golden ratio. Multiplying by it spreads input differences over the high bits."""
 
 
 def rendezvous(key: str, shards: Sequence[str]) -> str:
-    """The shard with the highest weight for this key."""
+    """Return the shard with the highest weight for `key`."""
     hashed = _hash(key)
     best, heaviest = shards[0], -1
     for shard in shards:

@@ -1,11 +1,11 @@
-"""A cache that forgets, but never lies: a value that was overwritten, deleted or moved away does not come back.
+"""The reference cache, which may lose values but never returns one that was overwritten, deleted or moved.
 
-Each key lives on one shard (`placement.py`), in memory. How many nodes are shards may change under load: a *view* says that,
-and is in force when all nodes have promised to serve no key that it gives to another one. So at no time do two nodes serve
-the same key, whoever is late; the keys that move are served by nobody in between, and begin as absent. Whoever has promised
-goes on to ask the others, so a view that is begun comes into force when all nodes are up, unless a later one overtakes it.
+Each key is stored in memory on one shard (`placement.py`). The number of shards is given by a *view* and may change
+under load. A view becomes active once all nodes have promised not to serve the keys that it assigns to others, so two
+nodes never serve the same key. Keys that move are unavailable in between, and then start out absent. Every node that
+has promised a view drives it forward, so it becomes active once all nodes are up, unless a later view supersedes it.
 
-A shard heeds a request only if it was meant for its present view and its present life. A copy that comes later is refused.
+A shard executes a request only if it is addressed to its current view and incarnation, and rejects stale duplicates.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ from .shelf import Shelf
 
 
 class CacheNode:
-    """One node, which is a shard by some views.
+    """A cache node, which is a shard in some views.
 
-    Settings: `capacity`, how many entries a shard holds; `shards`, how many nodes are shards at first (all, where there are
-    not so many); `prepare_ns`, how long to wait before others are asked again.
+    Settings: `capacity` (entries per shard), `shards` (the initial number of shards, capped at the number of nodes) and
+    `prepare_ns` (the retransmission interval).
     """
 
     shelf: ClassVar[type[Shelf]] = Shelf
@@ -50,24 +50,23 @@ class CacheNode:
         self.life: int = 1 + context.rng.below(1 << 62)
         self.active: View = FIRST_VIEW
         self.promised: tuple[View, ...] = ()
-        """The views after the active one by which this node has given keys away; any of them may be in force elsewhere."""
+        """The promised views after the active one. Any of them may already be active on other nodes."""
         if "views" in context.stored:
             self.active, self.promised = context.stored["views"]
         self.shelf_of_mine = self.shelf(context.settings["capacity"])
         self.answered: dict[NodeId, tuple[int, Value]] = {}
-        """By client, its last request that changed anything, and the answer; a client has one request at a time."""
+        """The ID and result of each client's last executed request. A client has one outstanding request."""
         self.agreed: set[NodeId] = set()
         self.waiting: dict[NodeId, tuple[int, View]] = {}
 
-    # --- the contract of a node
+    # --- the Node interface
 
     def on_start(self, out: Outbox) -> None:
-        """Begin with nothing, and go on with a view that is still to come into force."""
+        """Start with an empty cache, and resume any view change."""
         if self.promised:
             self.ask_others(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Answer a client, or help a view into force."""
         match message:
             case Addressed():
                 self.on_request(sender, message, out)
@@ -81,15 +80,14 @@ class CacheNode:
                 self.activate(message.view, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
-        """Somebody has not answered so far."""
         if self.promised:
             self.ask_others(out)
 
     # --- values
 
     def on_request(self, client: NodeId, request: Addressed, out: Outbox) -> None:
-        """Heed a request that was meant for this view and this life, and do so once."""
-        if request.view > self.active:  # its client has heard that this view is in force
+        """Execute a request at most once, if it is addressed to this view and incarnation."""
+        if request.view > self.active:  # the client has learned that this view is active
             self.activate(request.view, out)
         msg_id, value = self.answered.get(client, (0, None))
         if not self.is_meant_for_me(request) or request.msg_id < msg_id:
@@ -101,30 +99,27 @@ class CacheNode:
         out.send(client, Held(request.msg_id, value))
 
     def is_meant_for_me(self, request: Addressed) -> bool:
-        """Whether this node serves the key, and the client knows what it is talking to."""
+        """Return whether this node serves the key and the request has the current view and incarnation."""
         return request.view == self.active and request.life == self.life and self.serves(request.key)
 
     def serves(self, key: str) -> bool:
-        """Whether the key belongs here by the active view, and by all by which keys were given away since."""
+        """Return whether the key belongs to this node in the active view and in all promised views."""
         return all(self.place(key, self.shards(view)) == self.id for view in (self.active, *self.promised))
 
     @staticmethod
     def place(key: str, shards: Sequence[NodeId]) -> NodeId:
-        """The shard that a key belongs to."""
         return rendezvous(key, shards)
 
     def shards(self, view: View) -> tuple[NodeId, ...]:
-        """The nodes that are shards by that view."""
         return self.nodes[: view[2] or self.context.settings["shards"]]
 
     def elsewhere(self, request: Addressed) -> Reply:
-        """What a client has to know before it asks again."""
+        """Return a rejection with the current view, incarnation and owner of the key."""
         shard = self.place(request.key, self.shards(self.active))
         code = Error.TEMPORARILY_UNAVAILABLE
         return Elsewhere(request.msg_id, code, "ask again", view=self.active, life=self.life, shard=shard)
 
     def heed(self, request: Addressed, out: Outbox) -> Value:
-        """Do what the request asks for."""
         now_ns = self.context.clock.monotonic_ns()
         match request:
             case Set(key=key, value=value, ttl_ns=ttl_ns):
@@ -136,13 +131,12 @@ class CacheNode:
         return None
 
     def forget(self, key: str, out: Outbox) -> None:
-        """Keep nothing of that key."""
         self.shelf_of_mine.drop(key, out)
 
     # --- views
 
     def on_resize(self, client: NodeId, request: Resize, out: Outbox) -> None:
-        """Make a view of that many shards, and answer when it is in force."""
+        """Propose a view with the requested number of shards, and reply once it is active."""
         _, known = self.waiting.get(client, (0, FIRST_VIEW))
         if client not in self.waiting or self.waiting[client][0] < request.msg_id:
             latest = max((self.active, *self.promised))
@@ -152,7 +146,7 @@ class CacheNode:
         self.tell_who_waits(out)
 
     def promise(self, view: View, out: Outbox) -> None:
-        """Serve no key any more that belongs to another node by this view, and ask the others for the same."""
+        """Stop serving the keys that `view` assigns to other nodes, and ask the others to do the same."""
         self.promised = (*self.promised, view)
         self.keep_views(out)
         for key in [key for key in self.shelf_of_mine.entries if not self.serves(key)]:
@@ -161,7 +155,7 @@ class CacheNode:
         self.ask_others(out)
 
     def ask_others(self, out: Outbox) -> None:
-        """Ask whoever has not promised so far."""
+        """Send `Prepare` to the nodes that have not promised yet."""
         view = self.promised[-1]
         for node in self.nodes:
             if node not in self.agreed and node != self.id:
@@ -171,7 +165,7 @@ class CacheNode:
         self.activate_if_all_agree(out)
 
     def on_prepare(self, sender: NodeId, view: View, out: Outbox) -> None:
-        """Promise, unless a later view was promised; the answer says by which one."""
+        """Promise the view unless a later one was promised, and reply with the latest view."""
         latest = max((self.active, *self.promised))
         if view > latest:
             self.promise(view, out)
@@ -180,7 +174,7 @@ class CacheNode:
             out.send(sender, Activate(latest))
 
     def on_prepared(self, sender: NodeId, view: View, out: Outbox) -> None:
-        """Count those who have promised; who has heard of a later view makes this one obsolete."""
+        """Count a promise. A reply with a later view supersedes the current proposal."""
         if not self.promised:
             return
         if view > self.promised[-1]:
@@ -190,7 +184,6 @@ class CacheNode:
             self.activate_if_all_agree(out)
 
     def activate_if_all_agree(self, out: Outbox) -> None:
-        """A view that all have promised is in force."""
         if self.agreed.issuperset(self.nodes):
             view = self.promised[-1]
             for node in self.nodes:
@@ -199,7 +192,7 @@ class CacheNode:
             self.activate(view, out)
 
     def activate(self, view: View, out: Outbox) -> None:
-        """Serve by this view, if it is news."""
+        """Make `view` the active view, if it is newer."""
         if view <= self.active:
             return
         self.active = view
@@ -208,12 +201,12 @@ class CacheNode:
         self.tell_who_waits(out)
 
     def keep_views(self, out: Outbox) -> None:
-        """Write down what this node serves by; nothing else outlives it."""
+        """Persist the views, which are the node's only durable state."""
         out.store("views", (self.active, self.promised))
         out.sync()
 
     def tell_who_waits(self, out: Outbox) -> None:
-        """Answer those whose view, or a later one, is in force."""
+        """Reply to the clients whose view, or a later one, is active."""
         for client, (msg_id, view) in self.waiting.items():
             if view <= self.active:
                 out.send(client, Resized(msg_id))

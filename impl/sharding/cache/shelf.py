@@ -1,4 +1,4 @@
-"""What one shard keeps: values that expire, and so many of them that the least recently used one has to go for a new one."""
+"""The storage of one cache shard: an LRU cache with expiring entries."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from ...node import Outbox, Value
 
 
 class Shelf:
-    """The entries of a shard, the least recently used one first.
+    """The entries of a shard, least recently used first.
 
     Args:
-        capacity: how many there may be.
+        capacity: The maximum number of entries.
     """
 
     def __init__(self, capacity: int) -> None:
@@ -17,7 +17,7 @@ class Shelf:
         self.entries: dict[str, tuple[Value, int]] = {}
 
     def set(self, key: str, value: Value, expires_ns: int, out: Outbox) -> None:
-        """Keep a value until then; another one goes if there is no room, and never for a key that is there."""
+        """Store a value until `expires_ns`. If the key is new and the cache is full, evict another entry."""
         if self.is_full_for(key):
             victim = self.victim()
             del self.entries[victim]
@@ -27,15 +27,15 @@ class Shelf:
         out.note("cached", key)
 
     def is_full_for(self, key: str) -> bool:
-        """Whether another entry has to go for this one."""
+        """Return whether storing `key` requires an eviction."""
         return key not in self.entries and len(self.entries) >= self.capacity
 
     def victim(self) -> str:
-        """The entry that goes: the least recently used one."""
+        """Return the key to evict, which is the least recently used one."""
         return next(iter(self.entries))
 
     def get(self, key: str, now_ns: int, out: Outbox) -> Value:
-        """What is kept of that key; null when that has expired, or is nothing."""
+        """Return the key's value, or None if it is absent or expired."""
         if key not in self.entries:
             return None
         value, expires_ns = self.entries[key]
@@ -47,10 +47,8 @@ class Shelf:
         return value
 
     def is_expired(self, expires_ns: int, now_ns: int) -> bool:
-        """Whether an entry has had its time."""
         return now_ns >= expires_ns
 
     def drop(self, key: str, out: Outbox) -> None:
-        """Keep nothing of that key."""
         if self.entries.pop(key, None) is not None:
             out.note("dropped", key)

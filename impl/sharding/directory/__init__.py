@@ -1,1 +1,1 @@
-"""Keys that live on any node, and a directory that says where."""
+"""Directory-based sharding: any key may be on any node, and a directory records its owner."""

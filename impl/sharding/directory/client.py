@@ -1,4 +1,4 @@
-"""The client of the directory: it asks where a key is, each time anew, and then whoever has it."""
+"""The directory client, which looks up the key's owner for every operation and then contacts it."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from ..messages import Answer, Ask, Elsewhere, Moving, told
 
 
 class DirectoryClient(LeaderSeeker):
-    """Actions: get, put (argument: a value), move (argument: the node that is to have the key).
+    """Actions: get, put (argument: a value), move (argument: the target node).
 
-    An operation is refused, and may be tried again, while its key is changing hands.
+    An operation fails, and may be retried, while its key is migrating.
 
     Attributes:
-        keeper: the node that answered last for the directory.
-        writes: how many writes there have been.
+        directory_node: The node that last served a directory lookup.
+        writes: The number of writes that this client has invoked.
     """
 
     def __init__(self, context: Context) -> None:
@@ -26,17 +26,16 @@ class DirectoryClient(LeaderSeeker):
         self.writes = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
-        """Begin with the directory."""
         self.writes += invocation.action == "put"
         self.target = self.keeper
         super().on_invoke(invocation, out)
 
     def first_request(self) -> Request:
-        """Where is the key?"""
+        """Return the directory lookup for the key."""
         return log.Read(self.next_id(), self.invocation.key)
 
     def on_reply(self, sender: NodeId, message: Reply, out: ClientOutbox) -> None:
-        """Go where the key is said to be, or end the operation."""
+        """Contact the reported owner, or complete the operation."""
         match message:
             case log.Answer(result=(str(owner), int(epoch))):
                 self.keeper = sender
@@ -48,7 +47,7 @@ class DirectoryClient(LeaderSeeker):
                 out.complete(*self.ending(message))
 
     def visit(self, owner: NodeId, epoch: int, out: ClientOutbox) -> None:
-        """Ask a shard for what is to be done."""
+        """Send the operation to a shard."""
         action, key, argument = self.invocation.action, self.invocation.key, self.invocation.argument
         assert isinstance(key, int)
         match action:
@@ -60,22 +59,22 @@ class DirectoryClient(LeaderSeeker):
         self.ask(Ask(self.next_id(), action, key, argument, epoch), out)
 
     def on_timer(self, name: str, out: ClientOutbox) -> None:
-        """A shard that is silent may have given the key away: look it up again."""
+        """Look the key up again if a shard times out, because the key may have moved."""
         if isinstance(self.request, Ask):
             self.target = self.keeper
             self.ask(self.first_request(), out)
         else:
             super().on_timer(name, out)
 
-    def ending(self, answer: Reply) -> tuple[Outcome, Value]:
-        """How the operation ends that was answered so."""
-        match answer:
+    def ending(self, reply: Reply) -> tuple[Outcome, Value]:
+        """Return the outcome and result for a final reply."""
+        match reply:
             case Answer():
-                return "ok", answer.result
+                return "ok", reply.result
             case Moving() if self.invocation.action == "move":
-                return "ok", told(answer.span)
+                return "ok", told(reply.span)
             case Moving():
                 return "fail", "the key is changing hands; try again"
             case log.Answer():
                 return "fail", "there is no such key"
-        return refusal(answer)
+        return refusal(reply)

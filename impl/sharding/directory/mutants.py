@@ -1,4 +1,4 @@
-"""The reference with one rule broken in each: what the claims must find."""
+"""Mutants of the reference directory. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -8,39 +8,36 @@ from .reference import DirectoryNode, ValueShard
 
 
 class SingleCopy(DirectoryNode):
-    """Leaves the directory to one node."""
+    """Stores the directory on a single node."""
 
     def keepers(self, context: Context) -> tuple[NodeId, ...]:
-        """The first one."""
         return context.peers[:1]
 
 
 class Fenceless(ValueShard):
-    """A shard that goes on serving keys that are leaving."""
+    """A shard that keeps serving keys during their migration."""
 
     def may_answer(self, request: Ask, span: Span) -> bool:
-        """As long as they have not left, they are here."""
         return span in self.leaving.values() or super().may_answer(request, span)
 
 
 class MovesWithoutFence(DirectoryNode):
-    """Lets a key be written where it is, while its value is on the way."""
+    """Accepts writes to a key at its old owner during a migration."""
 
     keys = Fenceless
 
 
 class Hasty(ValueShard):
-    """A shard that forgets a key as soon as it has offered it once."""
+    """A shard that deletes a key as soon as it has sent it once."""
 
     def hand_over(self, out: Outbox) -> None:
-        """Whatever was lost on the way is lost."""
         super().hand_over(out)
         for span in self.leaving.values():
             self.held.pop(span.first, None)
 
 
 class ForgetsTooEarly(DirectoryNode):
-    """Does not wait until the new owner has the value."""
+    """Deletes a migrating value before the new owner has acknowledged it."""
 
     keys = Hasty
 

@@ -1,8 +1,9 @@
-"""Keys that may live anywhere, and a directory that says where (the guide's "Directory-based" sharding).
+"""The reference implementation of the guide's "Directory-based" sharding.
 
-Every node is a shard, and may have a copy of the directory: a state machine on the log of Raft. The directory does not
-decide who has a key. Shards hand keys over among themselves (`handover`), and each time a key gets a greater epoch; whoever
-has got one tells the directory until that has written it down. So the greatest epoch is right, however late it is told.
+Every node is a shard and may also be a replica of the directory, a state machine replicated with Raft. The directory
+does not decide ownership. Shards migrate keys among themselves (`handover`), which increases the key's epoch, and the
+new owner reports to the directory until the report is committed. The highest epoch is therefore correct, in whatever
+order the reports arrive.
 """
 
 from __future__ import annotations
@@ -22,21 +23,20 @@ from ..messages import Answer, Ask, Take, Taken
 
 
 class Places(StateMachine):
-    """Where keys have come to: for each a node, and the epoch in which that has it."""
+    """The directory's state machine: the owner and epoch of each key that has moved."""
 
     def understands(self, action: str, argument: Value) -> bool:
-        """Only that a key is in a new place."""
         match argument:
             case (str(), int()):
                 return action == "place"
         return False
 
     def get(self, key: Value) -> Value:
-        """The node and the epoch; None for a key that has never moved."""
+        """Return the owner and epoch, or None if the key has never moved."""
         return self.data.get(key)
 
     def execute(self, command: log.Command) -> Value:
-        """Learn a place, unless a later one is known; answer what has been learnt."""
+        """Record a placement unless a later one is known, and return the reported key and placement."""
         match command.argument, self.get(command.key):
             case (_, int(epoch)), (_, int(known)) if epoch <= known:
                 pass
@@ -44,20 +44,20 @@ class Places(StateMachine):
                 self.data[command.key] = place
         return command.key, command.argument
 
-    def is_expired(self, session: LastCommand | None, command: log.Command) -> bool:  # noqa: ARG002  # whoever it is
-        """To learn a place once more changes nothing, so nobody has to be remembered for it."""
+    def is_expired(self, session: LastCommand | None, command: log.Command) -> bool:  # noqa: ARG002  # an override
+        """Return False: placements are idempotent, so they need no sessions."""
         return False
 
-    def is_duplicate(self, session: LastCommand, command: log.Command) -> bool:  # noqa: ARG002  # likewise
-        """Nor has anything to be told apart from its repetition."""
+    def is_duplicate(self, session: LastCommand, command: log.Command) -> bool:  # noqa: ARG002  # an override
+        """Return False: placements are idempotent, so they need no deduplication."""
         return False
 
 
 class ValueShard(ShardNode):
-    """The values of some keys, each with the number of the last write of every client: a repeated one is done already."""
+    """A shard that stores, with each value, the number of every client's last write, to detect duplicates."""
 
     def answer(self, request: Ask, out: Outbox) -> Reply:
-        """Get, or put (argument: the value, the client, and the number of this write among its own)."""
+        """Serve a get, or a put whose argument is (value, client, the client's write number)."""
         match request.action, request.argument:
             case "get", None:
                 return Answer(request.msg_id, self.held.get(request.key, (None,))[0])
@@ -68,18 +68,17 @@ class ValueShard(ShardNode):
         return Error(request.msg_id, Error.NOT_SUPPORTED, f"there is no {request.action} of {request.argument}")
 
     def writes(self, key: int) -> Mapping[str, int]:
-        """The number of the last write of each client."""
+        """Return the number of each client's last write to `key`."""
         known: Mapping[str, int] = self.held[key][1] if key in self.held else {}
         return known
 
     def execute(self, request: Ask) -> None:
-        """Put a value."""
         match request.argument:
             case (value, str(client), int(number)):
                 self.held[request.key] = (value, {**self.writes(request.key), client: number})
 
     def is_done(self, request: Ask) -> bool:
-        """Whether it is a write that has been here, or in the place before."""
+        """Return whether the request is a write that was already applied, here or by a former owner."""
         match request.argument:
             case (_, str(client), int(number)):
                 return number <= self.writes(request.key).get(client, 0)
@@ -87,13 +86,13 @@ class ValueShard(ShardNode):
 
 
 class DirectoryNode(Raft):
-    """A shard, and a node of the directory if it is among the first `copies` (None: all are).
+    """A shard that is also a directory replica if it is among the first `copies` nodes (all if None).
 
-    Settings: `copies`, and those of Raft and of `ShardNode`, which has one key at first.
+    Settings: `copies`, and those of Raft and `ShardNode`. Each node starts with one key.
 
     Attributes:
-        first_places: where each key was when everything began.
-        told: the places that the directory is known to have written down, by key.
+        first_places: The initial placement of each key.
+        confirmed: The placements that the directory has acknowledged, by key.
     """
 
     machine: ClassVar[type[StateMachine]] = Places
@@ -112,42 +111,39 @@ class DirectoryNode(Raft):
         self.timers |= {"hand-over": self.shard.hand_over, "news": self.tell}
 
     def keepers(self, context: Context) -> tuple[NodeId, ...]:
-        """The nodes that have the directory."""
+        """Return the nodes that replicate the directory."""
         return context.peers[: context.settings["copies"]]
 
     def on_start(self, out: Outbox) -> None:
-        """Begin as both."""
         super().on_start(out)
         self.shard.on_start(out)
         self.tell(out)
 
     def look_up(self, read: PendingRead) -> Value:
-        """Where a key is; None if there is no such key."""
+        """Return the key's owner and epoch, or None if the key does not exist."""
         return self.store.get(read.key) or self.first_places.get(read.key)
 
-    # --- news for the directory
+    # --- reporting to the directory
 
     def on_take(self, giver: NodeId, offer: Take, out: Outbox) -> None:
-        """A key has come here."""
         self.shard.on_take(giver, offer, out)
         self.tell(out)
 
     def tell(self, out: Outbox) -> None:
-        """Tell the directory which keys have come here, and do so again until it has written that down."""
+        """Report the keys that have moved here to the directory, and retry until it acknowledges them."""
         places = {span.first: (span.owner, span.epoch) for span in self.shard.map.spans if span.owner == self.id}
-        news = {
+        unconfirmed = {
             key: place for key, place in places.items() if place not in {self.first_places[key], self.told.get(key)}
         }
-        for key, place in news.items():
+        for key, place in unconfirmed.items():
             out.send(self.leader or self.rng.choice(self.founders), log.Write(0, "place", key, place))
-        if news:
+        if unconfirmed:
             out.set_timer("news", self.retry_ns)
 
-    def on_told(self, sender: NodeId, message: log.Answer, out: Outbox) -> None:  # noqa: ARG002  # whoever leads
-        """The directory knows a place."""
+    def on_told(self, sender: NodeId, message: log.Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         match message.result:
             case (key, place):
                 self.told[key] = place
 
     def on_refusal(self, sender: NodeId, message: log.NotLeader, out: Outbox) -> None:
-        """Somebody else leads: the next attempt may find it."""
+        """Ignore a redirect. The next retry may reach the leader."""

@@ -1,1 +1,1 @@
-"""Orders in ranges of users, one after another on several nodes."""
+"""An order store with range-based sharding by user ID."""

@@ -1,8 +1,7 @@
-"""The guide's orders as they are written ("E-commerce Order System"), their faults included.
+"""A port of the guide's "E-commerce Order System", including its bugs.
 
-An `OrderShard` is a machine; what `OrderShardingSystem` does with one under its lock is done there, in one step, so that
-there is nothing left for the lock to do. The system itself is an object on the side of its users. Of an order there is what
-the claims ask for: its id, its user and its amount.
+Each `OrderShard` is a node, and `OrderShardingSystem` is the client. Each critical section on a shard is one atomic
+request, so the lock is omitted. An order has only the fields that the claims need: its ID, user and amount.
 """
 
 from __future__ import annotations
@@ -14,14 +13,13 @@ from ..spans import first_spans
 
 
 class OrderShard(SequentialNode):
-    """`OrderShard`: a map from order ids to orders; the `database` beside it is never opened."""
+    """`OrderShard`: a map from order IDs to orders. Its `database` is never opened."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.orders: dict[str, tuple[int, int]] = {}
 
     async def handle(self, sender: NodeId, message: Message) -> None:
-        """What a method of `OrderShardingSystem` does with the shard of a user."""
         match message:
             case Ask(action="create", argument=(str(order), int(amount))):
                 self.orders[order] = (message.key, amount)
@@ -35,14 +33,14 @@ class OrderShard(SequentialNode):
                 self.out.send(sender, Answer(message.msg_id, tuple(sorted(mine))))
 
     def write_to_database(self) -> None:
-        """`writeToDatabase`: it prints 'Writing order' and returns nil. Nothing is written."""
+        """`writeToDatabase`: write nothing. The original only prints 'Writing order' and returns nil."""
 
 
 class OrderShardingSystem(SequentialClient):
-    """`NewOrderShardingSystem`: a range of users for each shard, in order.
+    """`NewOrderShardingSystem`: assigns consecutive ranges of users to the shards.
 
-    Actions: create, get, list (`CreateOrder`, `GetOrder`, `GetOrdersByUser`), as in `OrderClient`. 'order not found' is an
-    answer like any other: null. Go's maps have no order, and the result of list is sorted for those who compare it.
+    Actions: create, get, list (`CreateOrder`, `GetOrder`, `GetOrdersByUser`), as in `OrderClient`. 'order not found' is
+    an ordinary result, null. Go maps are unordered, so the result of list is sorted to make it comparable.
     """
 
     def __init__(self, context: Context) -> None:
@@ -53,12 +51,12 @@ class OrderShardingSystem(SequentialClient):
         """Call the shard of the user."""
         match invocation.key:
             case int(user) if (shard := self.get_shard_for_user(user)) is not None:
-                answer = await self.call(shard, Ask(0, invocation.action, user, invocation.argument))
-                return ("ok", answer.result) if isinstance(answer, Answer) else refusal(answer)
+                reply = await self.call(shard, Ask(0, invocation.action, user, invocation.argument))
+                return ("ok", reply.result) if isinstance(reply, Answer) else refusal(reply)
         return "fail", "no shard found for user"
 
     def get_shard_for_user(self, user: int) -> NodeId | None:
-        """`getShardForUser`: the shard of the first range that has the user; nil, if none has."""
+        """`getShardForUser`: return the shard of the first range that contains the user, or None."""
         for span in self.ranges:
             if span.first <= user <= span.last:
                 return span.owner

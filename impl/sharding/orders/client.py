@@ -1,4 +1,4 @@
-"""The client of the orders: it knows who has which user, as far as it has learnt."""
+"""The order client, which caches the shard map and updates it from redirects."""
 
 from __future__ import annotations
 
@@ -11,13 +11,20 @@ from ..spans import SpanMap, first_spans
 
 
 class OrderClient(SequentialClient):
-    """It asks the node that has the user, again and again until that one answers.
+    """A client that sends each request to the user's shard, and retries until it gets a reply.
 
-    Actions, whose key is a user: create (argument: an order's id and amount), get (argument: an id; result: the amount, or
-    null), list (result: all orders). And without a key: range (argument: the first and the last user; result: their orders,
-    each as user and order), move (argument: likewise, and the node that is to have them; result: what it will have).
+    Actions whose key is a user:
 
-    An operation is refused, and may be tried again, while its user is changing hands. Settings: those of `ShardNode`.
+    - create (argument: an order's ID and amount)
+    - get (argument: an ID; result: the amount, or null)
+    - list (result: all orders)
+
+    Actions without a key:
+
+    - range (argument: the first and last user; result: their orders as (user, order) pairs)
+    - move (argument: the first and last user and the target node; result: the span that moves)
+
+    An operation fails, and may be retried, while its user is migrating. Settings: those of `ShardNode`.
     """
 
     def __init__(self, context: Context) -> None:
@@ -26,49 +33,48 @@ class OrderClient(SequentialClient):
         self.map = SpanMap(first_spans(context.peers, context.settings["span_size"]))
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """Ask one node, or for a range one after another."""
         match invocation.action, invocation.key, invocation.argument:
             case "range", None, (int(first), int(last)):
                 return await self.scan(first, last)
             case "move", None, (int(first), int(last), str(to)):
-                answer = await self.ask(Ask(0, "move", first, (last, to)))
-                return ("ok", told(answer.span)) if isinstance(answer, Moving) else ending(answer)
+                reply = await self.ask(Ask(0, "move", first, (last, to)))
+                return ("ok", told(reply.span)) if isinstance(reply, Moving) else ending(reply)
             case action, int(user), argument:
                 return ending(await self.ask(Ask(0, action, user, argument)))
         return "fail", f"there is no {invocation.action} of {invocation.key}"
 
     async def ask(self, request: Ask) -> Reply:
-        """The answer of the node that has the key, found by following those who had it."""
+        """Return the reply of the key's owner, following redirects from former owners."""
         while (span := self.map.of(request.key)).owner:
-            answer = await self.insist(span.owner, replace(request, epoch=span.epoch), every_ns=self.retry_ns)
-            if not isinstance(answer, Elsewhere):
-                return answer
-            self.map.learn(answer.span)
+            reply = await self.insist(span.owner, replace(request, epoch=span.epoch), every_ns=self.retry_ns)
+            if not isinstance(reply, Elsewhere):
+                return reply
+            self.map.learn(reply.span)
         return Error(0, Error.KEY_DOES_NOT_EXIST, f"no shard has user {request.key}")
 
     async def scan(self, first: int, last: int) -> tuple[Outcome, Value]:
-        """The orders of a range of users, shard by shard."""
+        """Return the orders of a range of users, querying one shard at a time."""
         found: tuple[Value, ...] = ()
         at, end = self.way(first, last)
         while at <= end:
-            match answer := await self.ask(Ask(0, "range", at, (first, last))):
+            match reply := await self.ask(Ask(0, "range", at, (first, last))):
                 case Answer(result=(tuple(orders), int(reached))):
                     found += orders
                     at = reached + 1
                 case _:
-                    return ending(answer)
+                    return ending(reply)
         return "ok", found
 
     def way(self, first: int, last: int) -> tuple[int, int]:
-        """From which user to which a range query looks."""
+        """Return the first and last user that a range query visits."""
         return first, last
 
 
-def ending(answer: Reply) -> tuple[Outcome, Value]:
-    """How an operation ends that was answered so."""
-    match answer:
+def ending(reply: Reply) -> tuple[Outcome, Value]:
+    """Return the outcome and result for a final reply."""
+    match reply:
         case Answer():
-            return "ok", answer.result
+            return "ok", reply.result
         case Moving():
             return "fail", "the user is changing hands; try again"
-    return refusal(answer)
+    return refusal(reply)

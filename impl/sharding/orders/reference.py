@@ -1,7 +1,7 @@
-"""Orders of users, who are sharded by ranges of their ids (the guide's "E-commerce Order System").
+"""The reference implementation of the guide's "E-commerce Order System", sharded by ranges of user IDs.
 
-An order is known by its id, so that to create it again changes nothing: a client may ask as often as it likes, and an order
-that has moved to another node meanwhile is recognised there.
+Creating an order is idempotent, because orders are identified by their ID. A client may therefore retry freely, even if
+the order has since moved to another node.
 """
 
 from __future__ import annotations
@@ -13,14 +13,13 @@ from ..handover import ShardNode
 from ..messages import Answer, Ask, Span
 
 Order: TypeAlias = tuple[str, int]
-"""The id of an order, and its amount."""
+"""An order's ID and amount."""
 
 
 class OrderNode(ShardNode):
-    """A node with the orders of some ranges of users: for each user a tuple of orders, by their ids."""
+    """A shard that stores, for each user in its ranges, a tuple of orders sorted by ID."""
 
     def answer(self, request: Ask, out: Outbox) -> Reply:
-        """Create or show orders."""
         match request.action, request.argument:
             case "create", (str(order), int(amount)):
                 return self.create(request, (order, amount), out)
@@ -35,16 +34,15 @@ class OrderNode(ShardNode):
         return Error(request.msg_id, Error.NOT_SUPPORTED, f"there is no {request.action} of {request.argument}")
 
     def orders_of(self, user: int) -> tuple[Order, ...]:
-        """All orders of a user."""
         orders: tuple[Order, ...] = self.held.get(user, ())
         return orders
 
     def read(self, user: int) -> tuple[Order, ...]:
-        """What a reader sees of a user."""
+        """Return the user's orders for a client's read."""
         return self.orders_of(user)
 
     def create(self, request: Ask, order: Order, out: Outbox) -> Reply:
-        """Keep an order, if it is new; its id can stand for no other one."""
+        """Store a new order. Reject an existing ID if the amount differs."""
         known = dict(self.orders_of(request.key)).get(order[0])
         if known is None:
             self.keep(request, out)
@@ -53,14 +51,12 @@ class OrderNode(ShardNode):
         return Answer(request.msg_id)
 
     def execute(self, request: Ask) -> None:
-        """Add the order that a request creates."""
         self.held[request.key] = tuple(sorted((*self.orders_of(request.key), request.argument)))
 
     def is_done(self, request: Ask) -> bool:
-        """Whether it creates an order that is here."""
         return request.action == "create" and request.argument in self.orders_of(request.key)
 
     def scan(self, span: Span, first: int, last: int) -> tuple[tuple[int, Order], ...]:
-        """The orders of a span whose users are in a range, each with its user, in their order."""
+        """Return the (user, order) pairs of the span whose users are in the range, in order."""
         users = (user for user, _ in self.contents(span) if first <= user <= last)
         return tuple((user, order) for user in users for order in self.orders_of(user))

@@ -1,1 +1,1 @@
-"""Transactions on keys of several shards: all of one happens, or nothing."""
+"""Atomic transactions across shards, using two-phase commit."""

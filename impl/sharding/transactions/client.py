@@ -1,4 +1,4 @@
-"""The client of transactions."""
+"""The transaction client."""
 
 from __future__ import annotations
 
@@ -8,13 +8,12 @@ from .messages import Begin, Begun, Execute, Executed, Step
 
 
 class TransactionClient(SequentialClient):
-    """Action: txn. Its argument is a list of steps, `["r", key, null]` or `["w", key, value]`, and so is its result.
+    """Action: txn. Its argument and its result are lists of steps: `["r", key, null]` or `["w", key, value]`.
 
-    Keys are integers. A transaction that is refused has done nothing, and may be tried again. Settings: `retry_ns`.
+    Keys are integers. A transaction that fails has no effect and may be retried. Settings: `retry_ns`.
     """
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
-        """Have some node coordinate it."""
         steps = steps_of(invocation.argument)
         if invocation.action != "txn" or not steps:
             return "fail", f"there is no {invocation.action} of {invocation.argument}"
@@ -23,19 +22,19 @@ class TransactionClient(SequentialClient):
         begun = await self.insist(coordinator, Begin(0), every_ns=every_ns)
         if not isinstance(begun, Begun):
             return refusal(begun)
-        answer = await self.insist(coordinator, Execute(0, begun.transaction, steps), every_ns=every_ns)
-        return ("ok", answer.steps) if isinstance(answer, Executed) else refusal(answer)
+        reply = await self.insist(coordinator, Execute(0, begun.transaction, steps), every_ns=every_ns)
+        return ("ok", reply.steps) if isinstance(reply, Executed) else refusal(reply)
 
 
 def steps_of(argument: Value) -> tuple[Step, ...]:
-    """The steps of a transaction; none, where one of them is no step."""
-    found: list[Step] = []
+    """Return the steps of a transaction, or an empty tuple if any of them is malformed."""
+    steps: list[Step] = []
     for each in argument if isinstance(argument, tuple) else ():
         match each:
             case ("r", int(key), None):
-                found.append(("r", key, None))
+                steps.append(("r", key, None))
             case ("w", int(key), value):
-                found.append(("w", key, value))
+                steps.append(("w", key, value))
             case _:
                 return ()
-    return tuple(found)
+    return tuple(steps)

@@ -1,4 +1,4 @@
-"""What clients, coordinators and participants say to each other."""
+"""Messages and durable records of two-phase commit."""
 
 from __future__ import annotations
 
@@ -7,18 +7,18 @@ from typing import Literal, TypeAlias
 from ...node import Message, NodeId, Reply, Request, Value
 
 Step: TypeAlias = tuple[str, int, Value]
-"""`("r", key, None)` reads, and comes back with what was read; `("w", key, value)` writes."""
+"""A read `("r", key, None)`, which is returned with its value filled in, or a write `("w", key, value)`."""
 
 Decision: TypeAlias = Literal["commit", "abort"]
 
 
 class Transaction(Message, frozen=True, order=True):
-    """The name of a transaction; of two with the same coordinator the later one is the greater.
+    """A transaction ID. Later transactions of a coordinator have greater IDs.
 
     Attributes:
-        coordinator: who decides.
-        life: how often that node had started by then.
-        number: in that life.
+        coordinator: The node that decides the transaction.
+        life: The coordinator's incarnation number.
+        number: The sequence number within that incarnation.
     """
 
     coordinator: NodeId
@@ -30,63 +30,63 @@ class Transaction(Message, frozen=True, order=True):
 
 
 class Begin(Request, frozen=True):
-    """A client wants to have a transaction coordinated."""
+    """A client's request to start a transaction."""
 
 
 class Begun(Reply, frozen=True):
-    """This is its name."""
+    """The reply to `Begin`, with the transaction ID."""
 
     transaction: Transaction
 
 
 class Execute(Request, frozen=True):
-    """All that the transaction is to do."""
+    """A request to execute all steps of a transaction."""
 
     transaction: Transaction
     steps: tuple[Step, ...]
 
 
 class Executed(Reply, frozen=True):
-    """It is committed; its reads have found this."""
+    """Reports a commit, with the values that the reads returned."""
 
     steps: tuple[Step, ...]
 
 
 class Prepare(Message, frozen=True):
-    """A coordinator asks for a vote on the steps that concern this shard."""
+    """A coordinator's request for a vote on this shard's steps."""
 
     transaction: Transaction
     steps: tuple[Step, ...]
 
 
 class Voted(Message, frozen=True):
-    """Yes, with what the reads have found; or no: null."""
+    """A yes vote with the results of the reads, or a no vote if `steps` is null."""
 
     transaction: Transaction
     steps: tuple[Step, ...] | None
 
 
 class Decided(Message, frozen=True):
-    """What became of a transaction."""
+    """The coordinator's decision."""
 
     transaction: Transaction
     decision: Decision
 
 
 class Done(Message, frozen=True):
-    """A participant has a commit on its disk, and will never ask about it again."""
+    """Acknowledges that a participant has persisted a commit and will not ask about it again."""
 
     transaction: Transaction
 
 
 class Inquire(Message, frozen=True):
-    """A participant that has voted yes wants to know the decision."""
+    """A prepared participant's request for the decision."""
 
     transaction: Transaction
 
 
 class Committed(Message, frozen=True):
-    """What a coordinator writes down when it decides to commit: who has to hear of it."""
+    """The coordinator's durable commit record, with the participants to notify."""
 
     transaction: Transaction
     participants: tuple[NodeId, ...]

@@ -1,4 +1,4 @@
-"""The reference with one rule broken in each: what the claims must find."""
+"""Mutants of two-phase commit. Each breaks one rule, which a claim must detect."""
 
 from __future__ import annotations
 
@@ -10,10 +10,9 @@ from .reference import OpenVote, TransactionNode
 
 
 class IgnoresOneVote(TransactionNode):
-    """Counts votes, and does not look at the last one."""
+    """The coordinator counts the last vote as a yes without checking it."""
 
     def on_voted(self, participant: NodeId, vote: Voted, out: Outbox) -> None:
-        """Take the last vote for a yes."""
         ballot = self.ballots.get(vote.transaction)
         if ballot is not None and len(ballot.votes) == len(ballot.shares) - 1:
             vote = replace(vote, steps=ballot.shares[participant])
@@ -21,64 +20,60 @@ class IgnoresOneVote(TransactionNode):
 
 
 class DecisionNotPersisted(TransactionNode):
-    """Tells everybody of a commit that it forgets in a crash."""
+    """The coordinator announces a commit without persisting it."""
 
     def keep_decision(self, transaction: Transaction, out: Outbox) -> None:
-        """Rely on memory."""
+        """Do nothing."""
 
 
 class AbortsAnyway(TransactionNode):
-    """Aborts a transaction on three shards or more, whatever they say."""
+    """The coordinator aborts every transaction on three or more shards, regardless of the votes."""
 
     def decision(self, ballot: OpenVote) -> Decision | None:
-        """Find it too large in the end."""
         decision = super().decision(ballot)
         return "abort" if decision == "commit" and len(ballot.shares) > 2 else decision
 
 
 class AbortsWhilePrepared(TransactionNode):
-    """Loses patience with a coordinator after it has voted yes."""
+    """A participant aborts on a timeout after it has voted yes."""
 
     def inquire(self, out: Outbox) -> None:
-        """Take silence for an abort."""
         for transaction in list(self.prepared):
             self.on_decided(Decided(transaction, "abort"), out)
 
 
 class AcknowledgesBeforeSync(TransactionNode):
-    """Lets the coordinator forget a commit that a crash may still take back here."""
+    """A participant acknowledges a commit before syncing it."""
 
     def keep_conclusion(self, out: Outbox) -> None:
-        """Leave it to the disk."""
+        """Do nothing."""
 
 
 class VoteNotPersisted(TransactionNode):
-    """Votes yes, and may forget what on."""
+    """A participant votes yes before syncing its prepare record."""
 
     def keep_vote(self, out: Outbox) -> None:
-        """Leave it to the disk."""
+        """Do nothing."""
 
 
 class VotesOnCopies(TransactionNode):
-    """Votes again on a transaction that is over, when a copy of the request comes late."""
+    """A participant votes again on a finished transaction when a duplicate request arrives."""
 
     def is_new(self, transaction: Transaction) -> bool:
-        """Look only at what is prepared."""
         return transaction not in self.prepared
 
 
 class NeverAsks(TransactionNode):
-    """Waits to be told."""
+    """A prepared participant never asks for the decision."""
 
     def inquire(self, out: Outbox) -> None:
-        """Ask nobody."""
+        """Do nothing."""
 
 
 class TakesNoLocks(TransactionNode):
-    """Votes yes on every transaction, whatever others that are prepared read and write."""
+    """A participant votes yes even if the transaction conflicts with a prepared one."""
 
-    def is_free(self, steps: tuple[Step, ...]) -> bool:  # noqa: ARG002  # the rule is what is missing
-        """Always."""
+    def is_free(self, steps: tuple[Step, ...]) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 

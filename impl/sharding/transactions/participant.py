@@ -1,9 +1,9 @@
-"""A shard that takes part in transactions: it votes, and then waits for the decision, however long that takes.
+"""The participant of two-phase commit, which votes and then waits indefinitely for the decision.
 
-Two-phase commit as in Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems" (1987),
-7.4, with strict two-phase locking (chapter 3): whoever has voted yes holds its locks until it knows the decision. The locks
-are what is prepared, so a crash forgets none. Nobody waits for a lock: a transaction that meets one is refused at once, and
-there is no deadlock.
+Source: Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems" (1987), 7.4, with
+strict two-phase locking (chapter 3). A participant that votes yes holds its locks until it learns the decision. The
+locks are derived from the prepare records, so they survive a crash. A transaction that conflicts with a lock is
+rejected immediately, so there are no deadlocks.
 """
 
 from __future__ import annotations
@@ -17,16 +17,15 @@ TICK: Final = "tick"
 
 
 class Participant:
-    """The values of some keys, and the transactions that this node has voted for.
+    """A shard's committed values and prepared transactions.
 
-    Settings: `retry_ns`, after which it asks for a decision again.
+    Settings: `retry_ns` (the interval between requests for a decision).
 
     Attributes:
-        rows: what is committed, by key.
-        prepared: what it has voted yes on, and knows no decision of.
-        latest: the last transaction of each coordinator on which it has voted. A request to vote that is not later is a
-            copy of an old one, or was overtaken: nobody votes on it any more. One name for each node is all that has to be
-            remembered of the past.
+        rows: The committed values by key.
+        prepared: The transactions with a yes vote and no known decision.
+        latest: The last transaction of each coordinator that this node voted on. A request that is not later is a
+            duplicate or was reordered, and gets no new vote. One ID per coordinator thus suffices for deduplication.
     """
 
     def __init__(self, context: Context) -> None:
@@ -37,7 +36,7 @@ class Participant:
         self.latest: dict[NodeId, Transaction] = {}
 
     def on_start(self, out: Outbox) -> None:
-        """Become what the disk says."""
+        """Recover the state from disk."""
         for place, value in self.context.stored.items():
             match place, value:
                 case ("row", int(key)), _:
@@ -49,7 +48,6 @@ class Participant:
         out.set_timer(TICK, self.context.settings["retry_ns"])
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Vote, or do what was decided."""
         match message:
             case Prepare():
                 self.on_prepare(sender, message, out)
@@ -57,14 +55,13 @@ class Participant:
                 self.on_decided(message, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Ask about everything that is still open here."""
         self.inquire(out)
         out.set_timer(name, self.context.settings["retry_ns"])
 
     # --- voting
 
     def on_prepare(self, coordinator: NodeId, request: Prepare, out: Outbox) -> None:
-        """Vote, once; who is asked again says the same again."""
+        """Vote once per transaction, and repeat that vote for a duplicate request."""
         transaction = request.transaction
         if self.is_new(transaction):
             self.vote(request, out)
@@ -72,12 +69,12 @@ class Participant:
         out.send(coordinator, Voted(transaction, found))
 
     def is_new(self, transaction: Transaction) -> bool:
-        """Whether this node has not voted on it, nor on a later one."""
+        """Return whether this node has voted neither on the transaction nor on a later one of its coordinator."""
         latest = self.latest.get(transaction.coordinator)
         return latest is None or transaction > latest
 
     def vote(self, request: Prepare, out: Outbox) -> None:
-        """Yes, if no lock is in the way. Who votes no knows the decision."""
+        """Vote yes unless a lock conflicts. A no vote aborts the transaction locally."""
         transaction = request.transaction
         self.latest[transaction.coordinator] = transaction
         out.store(f"latest {transaction.coordinator}", transaction)
@@ -91,11 +88,11 @@ class Participant:
             out.note("concluded", str(transaction), "abort")
 
     def keep_vote(self, out: Outbox) -> None:
-        """A vote is on the disk before anybody hears of it."""
+        """Make the vote durable before it is sent."""
         out.sync()
 
     def is_free(self, steps: tuple[Step, ...]) -> bool:
-        """Whether no other transaction that is prepared writes what this one touches, or touches what it writes."""
+        """Return whether the steps have no read-write or write-write conflict with a prepared transaction."""
         return not any(
             mine == theirs and "w" in (action, other)
             for request in self.prepared.values()
@@ -104,7 +101,7 @@ class Participant:
         )
 
     def read(self, steps: tuple[Step, ...]) -> tuple[Step, ...]:
-        """The steps, with what the reads find; they see what the transaction has written itself."""
+        """Return the steps with their read results, which reflect the transaction's own earlier writes."""
         written: dict[int, Value] = {}
         found: list[Step] = []
         for action, key, value in steps:
@@ -116,20 +113,20 @@ class Participant:
     # --- the decision
 
     def inquire(self, out: Outbox) -> None:
-        """Ask the coordinators, who alone may know."""
+        """Ask the coordinator of each prepared transaction for its decision."""
         for transaction in self.prepared:
             out.send(transaction.coordinator, Inquire(transaction))
 
-    def on_decided(self, news: Decided, out: Outbox) -> None:
-        """Do what was decided, and tell the coordinator when it can forget it."""
-        request = self.prepared.pop(news.transaction, None)
+    def on_decided(self, message: Decided, out: Outbox) -> None:
+        """Apply the decision, and acknowledge a commit so that the coordinator can forget it."""
+        request = self.prepared.pop(message.transaction, None)
         if request is not None:
-            self.conclude(request, news.decision, out)
-        if news.decision == "commit":
-            out.send(news.transaction.coordinator, Done(news.transaction))
+            self.conclude(request, message.decision, out)
+        if message.decision == "commit":
+            out.send(message.transaction.coordinator, Done(message.transaction))
 
     def conclude(self, request: Prepare, decision: Decision, out: Outbox) -> None:
-        """Write what the transaction writes, or nothing, and give its locks back."""
+        """Apply or discard the transaction's writes, and release its locks."""
         if decision == "commit":
             for action, key, value in request.steps:
                 if action == "w":
@@ -140,5 +137,5 @@ class Participant:
         out.note("concluded", str(request.transaction), decision)
 
     def keep_conclusion(self, out: Outbox) -> None:
-        """What was done is on the disk before the coordinator may forget that it was decided."""
+        """Make the outcome durable before the coordinator may forget its decision."""
         out.sync()

@@ -1,10 +1,10 @@
-"""Nodes that coordinate transactions, and take part in those of others and their own.
+"""The reference transaction node, which is both a coordinator and a participant.
 
-Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, "Transaction Management in the R* Distributed Database
-Management System", 1986): only a commit is written down. Of what a coordinator does not know, it says that it was aborted;
-so it may forget a commit only when all participants have it on their disks.
+The protocol is two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, "Transaction Management in the R*
+Distributed Database Management System", 1986). Only commits are logged, and a coordinator reports unknown transactions
+as aborted. It may therefore forget a commit only after all participants have persisted it.
 
-A participant that has voted yes waits for its coordinator, and asks nobody else: this protocol blocks.
+The protocol blocks: a participant that has voted yes waits for its coordinator and does not ask other nodes.
 """
 
 from __future__ import annotations
@@ -32,14 +32,14 @@ from .participant import Participant
 
 @dataclass
 class OpenVote:
-    """A transaction that is not decided.
+    """The coordinator's state for an undecided transaction.
 
     Attributes:
-        deadline_ns: when it is aborted, by the monotonic clock.
-        client: who has asked for it.
-        request: what it is to do; None: the client has not said so yet.
-        shares: the steps of each participant.
-        votes: those that have arrived.
+        deadline_ns: The monotonic time at which the transaction is aborted.
+        client: The client that requested it.
+        request: The request with its steps, or None if the client has not sent it yet.
+        shares: The steps of each participant.
+        votes: The votes received so far.
     """
 
     deadline_ns: int
@@ -50,18 +50,18 @@ class OpenVote:
 
 
 class TransactionNode(Participant):
-    """A shard, and a coordinator for whoever asks it.
+    """A shard that also coordinates transactions for any client.
 
-    A client asks for a name first, and says then what is to be done under it. A copy of its request that comes late finds
-    the name gone, so nothing is done twice, and nobody has to remember clients.
+    A client first obtains a transaction ID and then sends the steps. A late duplicate finds that the ID is no longer
+    open, so nothing is executed twice and no client sessions are needed.
 
-    Settings, besides: `vote_ns`, how long a coordinator waits for votes.
+    Settings: `vote_ns` (the timeout for votes), and those of `Participant`.
 
     Attributes:
-        life: how often this node has started.
-        number: of its last transaction in this life.
-        ballots: what is not decided.
-        committed: what is, and who has not yet said that it is done there.
+        incarnation: The number of times that this node has started.
+        number: The number of its last transaction in this incarnation.
+        ballots: The undecided transactions.
+        committed: The committed transactions, with the participants that have not acknowledged them.
     """
 
     def __init__(self, context: Context) -> None:
@@ -70,17 +70,18 @@ class TransactionNode(Participant):
         self.number = 0
         self.ballots: dict[Transaction, OpenVote] = {}
         self.committed: dict[Transaction, tuple[NodeId, ...]] = {
-            kept.transaction: kept.participants for kept in context.stored.values() if isinstance(kept, Committed)
+            record.transaction: record.participants
+            for record in context.stored.values()
+            if isinstance(record, Committed)
         }
 
     def on_start(self, out: Outbox) -> None:
-        """Begin a life of which no transaction has a name yet."""
+        """Persist the new incarnation number before any transaction ID uses it."""
         out.store("life", self.life)
         out.sync()
         super().on_start(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
-        """Serve a client, or a participant."""
         match message:
             case Begin():
                 self.on_begin(sender, message, out)
@@ -96,7 +97,7 @@ class TransactionNode(Participant):
                 super().on_message(sender, message, out)
 
     def on_timer(self, name: str, out: Outbox) -> None:
-        """Ask again for votes, unless the time is up; and tell again what is committed."""
+        """Abort expired transactions, and retransmit vote requests and commit decisions."""
         for transaction, ballot in list(self.ballots.items()):
             if self.context.clock.monotonic_ns() >= ballot.deadline_ns:
                 self.decide(transaction, "abort", out)
@@ -110,18 +111,18 @@ class TransactionNode(Participant):
     # --- clients
 
     def on_begin(self, client: NodeId, request: Begin, out: Outbox) -> None:
-        """Name a transaction. Nothing comes of it, if the client does not go on."""
+        """Allocate a transaction ID, which expires if the client does not use it."""
         self.number += 1
         transaction = Transaction(self.id, self.life, self.number)
         self.ballots[transaction] = OpenVote(self.deadline_ns())
         out.send(client, Begun(request.msg_id, transaction))
 
     def deadline_ns(self) -> int:
-        """Until when what begins now may take."""
+        """Return the deadline of a phase that starts now."""
         return self.context.clock.monotonic_ns() + int(self.context.settings["vote_ns"])
 
     def on_execute(self, client: NodeId, request: Execute, out: Outbox) -> None:
-        """Ask all shards that are concerned for their votes; once, whatever the client repeats."""
+        """Request votes from the affected shards, ignoring duplicate requests."""
         ballot = self.ballots.get(request.transaction)
         if ballot is None or ballot.request is not None:
             return
@@ -133,19 +134,19 @@ class TransactionNode(Participant):
         self.ask(request.transaction, ballot, out)
 
     def shard_of(self, step: Step) -> NodeId:
-        """Keys are dealt to the nodes in turn."""
+        """Return the owner of the step's key. Keys are assigned round-robin."""
         return self.context.peers[step[1] % len(self.context.peers)]
 
     # --- votes
 
     def ask(self, transaction: Transaction, ballot: OpenVote, out: Outbox) -> None:
-        """Ask those who have not voted."""
+        """Send `Prepare` to the participants that have not voted."""
         for participant, steps in ballot.shares.items():
             if participant not in ballot.votes:
                 out.send(participant, Prepare(transaction, steps))
 
     def on_voted(self, participant: NodeId, vote: Voted, out: Outbox) -> None:
-        """Count a vote; who votes on what is decided has not heard of it."""
+        """Count a vote, or resend the decision if there already is one."""
         ballot = self.ballots.get(vote.transaction)
         if ballot is None:
             self.tell(participant, vote.transaction, out)
@@ -156,7 +157,7 @@ class TransactionNode(Participant):
             self.decide(vote.transaction, decision, out)
 
     def decision(self, ballot: OpenVote) -> Decision | None:
-        """Abort, if anybody has voted no; commit, when all have voted yes; else nobody knows yet."""
+        """Return "abort" if any vote is no, "commit" if all are yes, and None while votes are missing."""
         if None in ballot.votes.values():
             return "abort"
         return "commit" if len(ballot.votes) == len(ballot.shares) else None
@@ -164,7 +165,7 @@ class TransactionNode(Participant):
     # --- decisions
 
     def decide(self, transaction: Transaction, decision: Decision, out: Outbox) -> None:
-        """Settle it, then tell everybody whom it concerns."""
+        """Record the decision, then notify the participants and the client."""
         ballot = self.ballots.pop(transaction)
         if ballot.request is None:
             return
@@ -177,28 +178,28 @@ class TransactionNode(Participant):
         out.send(ballot.client, self.answer(ballot.request, ballot, decision))
 
     def keep_decision(self, transaction: Transaction, out: Outbox) -> None:
-        """A commit is on the disk before anybody hears of it."""
+        """Make a commit durable before it is announced."""
         out.store(f"committed {transaction}", Committed(transaction, self.committed[transaction]))
         out.sync()
 
     def answer(self, request: Execute, ballot: OpenVote, decision: Decision) -> Message:
-        """What the client hears: all steps in their order, with what the participants have found."""
+        """Return the client's reply: an error, or all steps in order with their read results."""
         if decision == "abort":
             return Error(request.msg_id, Error.TXN_CONFLICT, "aborted: keys are in use, or a shard did not vote")
         found = {shard: iter(steps or ()) for shard, steps in ballot.votes.items()}
         return Executed(request.msg_id, tuple(next(found[self.shard_of(step)]) for step in request.steps))
 
     def tell(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
-        """What was decided. What is neither open nor known was aborted, or is done everywhere."""
+        """Send the decision, if there is one. An unknown transaction was aborted or has finished everywhere."""
         if transaction not in self.ballots:
             out.send(participant, Decided(transaction, self.recalled(transaction)))
 
     def recalled(self, transaction: Transaction) -> Decision:
-        """The decision on a transaction that is not open."""
+        """Return the decision on a transaction that is no longer open, presuming abort."""
         return "commit" if transaction in self.committed else "abort"
 
     def on_done(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
-        """Forget a commit when all have it; a crash may bring it back, and then they say so again."""
+        """Forget a commit once all participants acknowledge it. If a crash restores it, they acknowledge it again."""
         left = tuple(each for each in self.committed.get(transaction, ()) if each != participant)
         if left:
             self.committed[transaction] = left
