@@ -104,7 +104,7 @@ def is_module(origin: str) -> bool:
     if _is_found(origin):
         return True
     before = list(sys.path)
-    _reach(Path.cwd())
+    _add_to_import_path(Path.cwd())
     if _is_found(origin):
         return True
     sys.path[:] = before  # a misspelled name must not change the import path
@@ -126,7 +126,7 @@ def _import_file(path: Path) -> ModuleType:
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
         raise ImportError(f"{path} is not a Python module")
-    _reach(path.parent)
+    _add_to_import_path(path.parent)
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
     try:
         spec.loader.exec_module(module)
@@ -136,6 +136,6 @@ def _import_file(path: Path) -> ModuleType:
     return module
 
 
-def _reach(folder: Path) -> None:
+def _add_to_import_path(folder: Path) -> None:
     if str(folder) not in sys.path:
         sys.path.append(str(folder))

@@ -20,7 +20,7 @@ from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
 from .system import Budget, Stage, System, Variant, Workload
 
-STORM_NS: Final = (2 * SECOND, 4 * SECOND)
+FAULT_PHASE_NS: Final = (2 * SECOND, 4 * SECOND)
 RECOVERY_NS: Final = 2 * SECOND
 """The time from the heal to the quiet phase, unless the system's settings define `recovery_ns`."""
 END_NS: Final = 8 * SECOND
@@ -69,7 +69,7 @@ def generate_plan(
         raise UsageError(f"nodes must be at least 1, got {nodes}")
     rng = SeededRng(stream(seed, "swarm", "cluster"))
     size = nodes or rng.weighted({size: SIZE_WEIGHTS.get(size, 1) for size in system.sizes})
-    settings = {**built.settings, **_scaled(built, seed), **(settings or {})}
+    settings = {**built.settings, **_draw_settings(built, seed), **(settings or {})}
     delay = _delay(rng)
     timeout_ns = _client_timeout(rng, settings, delay)
     phases = _phases(rng, settings, timeout_ns)
@@ -95,7 +95,9 @@ def generate_plan(
         timeout_ns=timeout_ns,
     )
     faults = faults_of(generator)
-    forsaken = generator.forsaken() if system.budget.permanent_crashes and "crash" in generator.kinds else ()
+    forsaken = (
+        generator.draw_permanent_crashes() if system.budget.permanent_crashes and "crash" in generator.kinds else ()
+    )
     operations = _operations(built.workloads[workload], stage, seed, pinned=system.clients_pinned)
     return Plan(
         system=system.name,
@@ -109,7 +111,7 @@ def generate_plan(
         front=_front(built, seed),
         client_timeout_ns=timeout_ns,
         settings=settings,
-        operations=_without(generator.gone, operations, stage, pinned=system.clients_pinned),
+        operations=_avoid_lost_nodes(generator.gone, operations, stage, pinned=system.clients_pinned),
         faults=faults,
         forsaken=forsaken,
         links={"*": _link(SeededRng(stream(seed, "swarm", "links")), delay)},
@@ -121,7 +123,7 @@ def generate_plan(
 # --- the cluster
 
 
-def _scaled(variant: Variant, seed: int) -> dict[str, Any]:
+def _draw_settings(variant: Variant, seed: int) -> dict[str, Any]:
     """Draw the variant's randomized settings, each from its own stream."""
     return {name: drawn(SeededRng(stream(seed, "setting", name))) for name, drawn in variant.ranges.items()}
 
@@ -155,7 +157,7 @@ def _client_timeout(rng: SeededRng, settings: Mapping[str, Any], delay: Delay) -
 
 
 def _phases(rng: SeededRng, settings: Mapping[str, Any], timeout_ns: int) -> Phases:
-    heal_ns = rng.between(*(bound // MS for bound in STORM_NS)) * MS
+    heal_ns = rng.between(*(bound // MS for bound in FAULT_PHASE_NS)) * MS
     quiet_ns = heal_ns + int(settings.get("recovery_ns", RECOVERY_NS))
     final_ns = quiet_ns + timeout_ns // 2
     end_ns = max(END_NS, final_ns + timeout_ns) if "recovery_ns" in settings else min(END_NS, final_ns + 2 * timeout_ns)
@@ -188,7 +190,7 @@ def _pinned(planned: Sequence[PlannedOperation], stage: Stage) -> tuple[PlannedO
     )
 
 
-def _without(
+def _avoid_lost_nodes(
     gone: Sequence[str], planned: Sequence[PlannedOperation], stage: Stage, *, pinned: bool
 ) -> tuple[PlannedOperation, ...]:
     """Drop or unpin the operations after the heal that target permanently lost nodes."""

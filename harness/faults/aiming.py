@@ -29,39 +29,39 @@ class Moment(msgspec.Struct, frozen=True):
     k_of_all: int
 
 
-def aimed_faults(storm: Storm, moment: Moment) -> list[Fault]:
+def aimed_faults(generator: Storm, moment: Moment) -> list[Fault]:
     """Return an isolation or a series of restarts from `moment` on, usually with a membership change.
 
     The faults respect the generator's kinds and bounds. With probability 1/8, or if no targeted fault is allowed,
     ordinary random faults are returned instead.
     """
-    draw = storm.draw
-    storm.earliest_ns = moment.at_ns + 1
-    aims = {aim: weight for kind, aim, weight in AIMS if kind in storm.kinds}
-    faults = draw.weighted(aims)(storm, moment) if aims and draw.happens(7, 8) else []
+    rng = generator.draw
+    generator.earliest_ns = moment.at_ns + 1
+    aims = {aim: weight for kind, aim, weight in AIMS if kind in generator.kinds}
+    faults = rng.weighted(aims)(generator, moment) if aims and rng.happens(7, 8) else []
     if not faults:
-        return [fault for fault in draw_faults(storm) if (fault.at_ns or 0) > moment.at_ns]
-    if draw.happens(2, 3):
-        faults += _replacement(storm, moment, _soon_after(storm, faults[0].at_ns or storm.earliest_ns))
+        return [fault for fault in draw_faults(generator) if (fault.at_ns or 0) > moment.at_ns]
+    if rng.happens(2, 3):
+        faults += _replacement(generator, moment, _soon_after(generator, faults[0].at_ns or generator.earliest_ns))
     return faults
 
 
-def _isolation(storm: Storm, moment: Moment) -> list[Fault]:
+def _isolation(generator: Storm, moment: Moment) -> list[Fault]:
     """Isolate the leader, the moment's node or a random node in a minority until the heal, at once or soon after."""
-    draw = storm.draw
-    node = draw.choice((LEADER, LEADER, moment.node, draw.choice(storm.names)))
-    others = draw.shuffled([name for name in storm.names if name != node])
-    side = (node, *others[: max(0, (len(storm.names) - 1) // 2 - 1)])
-    at_ns = storm.earliest_ns if draw.happens(1, 4) else _soon_after(storm, storm.earliest_ns)
-    return [Fault(fault="partition", at_ns=at_ns, sides=(side,), one_way=draw.happens(1, 8))]
+    rng = generator.draw
+    node = rng.choice((LEADER, LEADER, moment.node, rng.choice(generator.names)))
+    others = rng.shuffled([name for name in generator.names if name != node])
+    side = (node, *others[: max(0, (len(generator.names) - 1) // 2 - 1)])
+    at_ns = generator.earliest_ns if rng.happens(1, 4) else _soon_after(generator, generator.earliest_ns)
+    return [Fault(fault="partition", at_ns=at_ns, sides=(side,), one_way=rng.happens(1, 8))]
 
 
-def _restarts(storm: Storm, moment: Moment) -> list[Fault]:
+def _restarts(generator: Storm, moment: Moment) -> list[Fault]:
     """Crash and immediately restart the node at this note and at later ones of its kind, on this or any node."""
-    times = storm.draw.between(*RESTARTS)
-    if storm.draw.happens(3, 4) and storm.may_be_down(times, moment.at_ns, storm.heal_ns):
+    times = generator.draw.between(*RESTARTS)
+    if generator.draw.happens(3, 4) and generator.reserve_downtime(times, moment.at_ns, generator.heal_ns):
         node, first = "*", moment.k_of_all
-    elif storm.may_be_down(1, moment.at_ns, storm.heal_ns):
+    elif generator.reserve_downtime(1, moment.at_ns, generator.heal_ns):
         node, first = moment.node, moment.k
     else:
         return []
@@ -69,21 +69,21 @@ def _restarts(storm: Storm, moment: Moment) -> list[Fault]:
     return [Fault(fault="crash", on=on, undo_after_ns=0) for on in series]
 
 
-def _replacement(storm: Storm, moment: Moment, at_ns: int) -> list[Fault]:
+def _replacement(generator: Storm, moment: Moment, at_ns: int) -> list[Fault]:
     """Replace the moment's node or a random one with a new node. As always, only initial nodes leave."""
-    is_own = storm.draw.happens(1, 2) and moment.node in storm.names
-    node = moment.node if is_own else storm.draw.choice(storm.names)
+    is_own = generator.draw.happens(1, 2) and moment.node in generator.names
+    node = moment.node if is_own else generator.draw.choice(generator.names)
     faults = []
-    if "leave" in storm.kinds and storm.may_go(node, at_ns):
+    if "leave" in generator.kinds and generator.reserve_departure(node, at_ns):
         faults.append(Fault(fault="leave", at_ns=at_ns, nodes=(node,)))
-    if "join" in storm.kinds:
-        faults.append(Fault(fault="join", at_ns=at_ns, joins=storm.newcomer()))
+    if "join" in generator.kinds:
+        faults.append(Fault(fault="join", at_ns=at_ns, joins=generator.newcomer()))
     return faults
 
 
-def _soon_after(storm: Storm, at_ns: int) -> int:
+def _soon_after(generator: Storm, at_ns: int) -> int:
     """Return a time in the first quarter of the interval from `at_ns` to the heal."""
-    return at_ns + storm.draw.below(1 + (storm.heal_ns - at_ns) // 4)
+    return at_ns + generator.draw.below(1 + (generator.heal_ns - at_ns) // 4)
 
 
 AIMS: Final = (("partition", _isolation, 5), ("crash", _restarts, 3))

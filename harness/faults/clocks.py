@@ -12,39 +12,41 @@ from .kind import FaultKind
 from .storm import Storm
 
 
-def _stands_still(fault: Fault) -> str:
+def _check_jump(fault: Fault) -> str:
     return "" if fault.amount_ns else "needs a nonzero `amount_ns`, positive or negative"
 
 
-def _never_jumps(fault: Fault) -> str:
-    return _stands_still(fault) or ("" if fault.count > 0 else "needs a `count` of at least 1 jump per second")
+def _check_strobe(fault: Fault) -> str:
+    return _check_jump(fault) or ("" if fault.count > 0 else "needs a `count` of at least 1 jump per second")
 
 
-def _stops(fault: Fault) -> str:
+def _check_drift(fault: Fault) -> str:
     return "" if fault.rate > 0 else "needs a `rate` above 0; 1 means no drift"
 
 
-def _draw_strobe(storm: Storm) -> list[Fault]:
-    count = storm.draw.logarithmic(1, 1_000)
-    return [replace(_jump(storm, "clock-strobe"), undo_after_ns=storm.lasts_ns(), count=count)]
+def _draw_strobe(generator: Storm) -> list[Fault]:
+    count = generator.draw.logarithmic(1, 1_000)
+    return [replace(_jump(generator, "clock-strobe"), undo_after_ns=generator.lasts_ns(), count=count)]
 
 
-def _jump(storm: Storm, kind: str) -> Fault:
+def _jump(generator: Storm, kind: str) -> Fault:
     """Draw a clock jump of 1 ms to 10 s, forward or backward."""
-    sign = 1 if storm.draw.happens(1, 2) else -1
+    sign = 1 if generator.draw.happens(1, 2) else -1
     return Fault(
         fault=kind,
-        at_ns=storm.begin_ns(),
-        nodes=(storm.draw.choice(storm.names),),
-        amount_ns=sign * storm.draw.logarithmic(1, 10_000) * MS,
+        at_ns=generator.begin_ns(),
+        nodes=(generator.draw.choice(generator.names),),
+        amount_ns=sign * generator.draw.logarithmic(1, 10_000) * MS,
     )
 
 
-def _draw_drift(storm: Storm) -> list[Fault]:
-    faster = storm.draw.happens(1, 2)
-    by = storm.draw.rate("0.0001", "0.5")
-    drift = storm.for_a_while("clock-drift")
-    return [replace(drift, nodes=(storm.draw.choice(storm.names),), rate=round(1 + by if faster else 1 - by, 6))]
+def _draw_drift(generator: Storm) -> list[Fault]:
+    faster = generator.draw.happens(1, 2)
+    by = generator.draw.rate("0.0001", "0.5")
+    drift = generator.timed_fault("clock-drift")
+    return [
+        replace(drift, nodes=(generator.draw.choice(generator.names),), rate=round(1 + by if faster else 1 - by, 6))
+    ]
 
 
 KINDS: Final = (
@@ -53,8 +55,8 @@ KINDS: Final = (
         does="the wall clocks of the nodes are offset by `amount_ns`",
         inverse="the offset is removed",
         reads=("nodes", "amount_ns"),
-        draw=lambda storm: [replace(_jump(storm, "clock-offset"), undo_after_ns=storm.lasts_ns())],
-        problem=_stands_still,
+        draw=lambda generator: [replace(_jump(generator, "clock-offset"), undo_after_ns=generator.lasts_ns())],
+        problem=_check_jump,
     ),
     FaultKind(
         name="clock-drift",
@@ -62,15 +64,15 @@ KINDS: Final = (
         inverse="the old rate is restored; the accumulated error remains",
         reads=("nodes", "rate"),
         draw=_draw_drift,
-        problem=_stops,
+        problem=_check_drift,
     ),
     FaultKind(
         name="clock-step",
         does="the wall clocks of the nodes jump permanently by `amount_ns`, forward or backward",
         inverse="",
         reads=("nodes", "amount_ns"),
-        draw=lambda storm: [_jump(storm, "clock-step")],
-        problem=_stands_still,
+        draw=lambda generator: [_jump(generator, "clock-step")],
+        problem=_check_jump,
     ),
     FaultKind(
         name="clock-strobe",
@@ -78,6 +80,6 @@ KINDS: Final = (
         inverse="the clocks are correct again",
         reads=("nodes", "amount_ns", "count"),
         draw=_draw_strobe,
-        problem=_never_jumps,
+        problem=_check_strobe,
     ),
 )

@@ -12,42 +12,48 @@ from .kind import FaultKind, needs_amount, needs_rate
 from .storm import Storm
 
 
-def _draw_torn(storm: Storm) -> list[Fault]:
-    nodes = storm.some()
-    return [Fault(fault="torn", at_ns=0, nodes=nodes), *_crash_at_a_write(storm, nodes or storm.names)]
+def _draw_torn(generator: Storm) -> list[Fault]:
+    nodes = generator.one_or_all()
+    return [Fault(fault="torn", at_ns=0, nodes=nodes), *_crash_at_a_write(generator, nodes or generator.names)]
 
 
-def _crash_at_a_write(storm: Storm, nodes: tuple[str, ...]) -> list[Fault]:
+def _crash_at_a_write(generator: Storm, nodes: tuple[str, ...]) -> list[Fault]:
     """Draw a crash during a write, without which no write is torn."""
-    node = storm.draw.choice(nodes)
-    if "crash" not in storm.kinds or not storm.may_be_down(1, 0, storm.heal_ns):
+    node = generator.draw.choice(nodes)
+    if "crash" not in generator.kinds or not generator.reserve_downtime(1, 0, generator.heal_ns):
         return []
-    on = Occurrence(node, storm.draw.choice(("store", "sync")), storm.draw.logarithmic(1, 200))
-    return [Fault(fault="crash", on=on, undo_after_ns=storm.draw.logarithmic(1, 500) * MS)]
+    on = Occurrence(node, generator.draw.choice(("store", "sync")), generator.draw.logarithmic(1, 200))
+    return [Fault(fault="crash", on=on, undo_after_ns=generator.draw.logarithmic(1, 500) * MS)]
 
 
-def _draw_stopping(storm: Storm, kind: str) -> list[Fault]:
+def _draw_stopping(generator: Storm, kind: str) -> list[Fault]:
     """Draw a fault of a kind that keeps a node down until the fault ends."""
-    fault = replace(storm.for_a_while(kind), nodes=(storm.one_or_leader(),))
-    rate = storm.draw.rate("0.02", "1") if kind == "fsync-error" else 0.0
-    return [replace(fault, rate=rate)] if storm.bears(fault) else []
+    fault = replace(generator.timed_fault(kind), nodes=(generator.one_or_leader(),))
+    rate = generator.draw.rate("0.02", "1") if kind == "fsync-error" else 0.0
+    return [replace(fault, rate=rate)] if generator.reserve_for(fault) else []
 
 
-def _draw_slow(storm: Storm) -> list[Fault]:
-    return [replace(storm.for_a_while("disk-slow"), nodes=storm.some(), amount_ns=storm.draw.logarithmic(1, 500) * MS)]
+def _draw_slow(generator: Storm) -> list[Fault]:
+    return [
+        replace(
+            generator.timed_fault("disk-slow"),
+            nodes=generator.one_or_all(),
+            amount_ns=generator.draw.logarithmic(1, 500) * MS,
+        )
+    ]
 
 
-def _draw_rot(storm: Storm) -> list[Fault]:
-    node = storm.draw.choice(storm.names)
-    if not storm.may_spoil(node):
+def _draw_rot(generator: Storm) -> list[Fault]:
+    node = generator.draw.choice(generator.names)
+    if not generator.reserve_data_loss(node):
         return []
-    return _with_a_crash(storm, Fault(fault="rot", nodes=(node,), rate=storm.draw.rate("0.02", "1")))
+    return _with_a_crash(generator, Fault(fault="rot", nodes=(node,), rate=generator.draw.rate("0.02", "1")))
 
 
-def _with_a_crash(storm: Storm, fault: Fault) -> list[Fault]:
+def _with_a_crash(generator: Storm, fault: Fault) -> list[Fault]:
     """Pair a fault that takes effect at startup with a crash, so that the node restarts while it is active."""
-    at_ns, lasts_ns = storm.begin_ns(), storm.lasts_ns()
-    if "crash" not in storm.kinds or not storm.may_be_down(1, at_ns, at_ns + lasts_ns):
+    at_ns, lasts_ns = generator.begin_ns(), generator.lasts_ns()
+    if "crash" not in generator.kinds or not generator.reserve_downtime(1, at_ns, at_ns + lasts_ns):
         return []
     crash = Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns // 2, nodes=fault.nodes)
     return [replace(fault, at_ns=at_ns, undo_after_ns=lasts_ns), crash]
@@ -68,7 +74,7 @@ KINDS: Final = (
         does="a sync fails with probability `rate`: its writes are lost and the node crashes at that call",
         inverse="syncs succeed and the crashed nodes restart",
         reads=("nodes", "rate"),
-        draw=lambda storm: _draw_stopping(storm, "fsync-error"),
+        draw=lambda generator: _draw_stopping(generator, "fsync-error"),
         problem=needs_rate,
     ),
     FaultKind(
@@ -76,7 +82,7 @@ KINDS: Final = (
         does="each of the nodes crashes at its next `store`",
         inverse="writes succeed and the crashed nodes restart",
         reads=("nodes",),
-        draw=lambda storm: _draw_stopping(storm, "disk-full"),
+        draw=lambda generator: _draw_stopping(generator, "disk-full"),
     ),
     FaultKind(
         name="disk-slow",
@@ -91,7 +97,9 @@ KINDS: Final = (
         does="a starting node cannot read its disk and crashes immediately",
         inverse="reads succeed and the crashed nodes restart",
         reads=("nodes",),
-        draw=lambda storm: _with_a_crash(storm, Fault(fault="read-error", nodes=(storm.draw.choice(storm.names),))),
+        draw=lambda generator: _with_a_crash(
+            generator, Fault(fault="read-error", nodes=(generator.draw.choice(generator.names),))
+        ),
     ),
     FaultKind(
         name="rot",

@@ -10,7 +10,7 @@ from ..plan import Fault
 from .storm import Storm
 
 
-def _nothing(_: Fault) -> str:
+def _always_valid(_: Fault) -> str:
     return ""
 
 
@@ -43,6 +43,6 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     inverse: str
     reads: tuple[str, ...]
     draw: Callable[[Storm], list[Fault]]
-    problem: Callable[[Fault], str] = _nothing
+    problem: Callable[[Fault], str] = _always_valid
     most: int = 4
     weight: int = 1

@@ -13,50 +13,54 @@ from .kind import FaultKind, needs_rate
 from .storm import Storm
 
 
-def _nothing_passes(fault: Fault) -> str:
+def _check_limit(fault: Fault) -> str:
     return "" if fault.count > 0 else "needs a `count` of at least 1"
 
 
-def _on_messages(storm: Storm, kind: str, *, rate: float = 0.0, most_ms: int = 0, count: int = 0) -> list[Fault]:
-    amount_ns = storm.draw.logarithmic(2, most_ms) * MS if most_ms else 0
-    is_throughout = storm.draw.happens(1, 3)
-    fault = Fault(fault=kind, at_ns=0) if is_throughout else storm.for_a_while(kind)
-    return [replace(fault, nodes=storm.some(), rate=rate, amount_ns=amount_ns, count=count)]
+def _on_messages(generator: Storm, kind: str, *, rate: float = 0.0, most_ms: int = 0, count: int = 0) -> list[Fault]:
+    amount_ns = generator.draw.logarithmic(2, most_ms) * MS if most_ms else 0
+    is_throughout = generator.draw.happens(1, 3)
+    fault = Fault(fault=kind, at_ns=0) if is_throughout else generator.timed_fault(kind)
+    return [replace(fault, nodes=generator.one_or_all(), rate=rate, amount_ns=amount_ns, count=count)]
 
 
-_by_chance: Final = partial(FaultKind, reads=("nodes", "rate", "amount_ns"), problem=needs_rate, most=3)
-_limit: Final = partial(FaultKind, reads=("nodes", "count"), problem=_nothing_passes, most=2)
+_probabilistic: Final = partial(FaultKind, reads=("nodes", "rate", "amount_ns"), problem=needs_rate, most=3)
+_limit: Final = partial(FaultKind, reads=("nodes", "count"), problem=_check_limit, most=2)
 KINDS: Final = (
-    _by_chance(
+    _probabilistic(
         name="loss",
         does="each message to or from the nodes is lost with probability `rate`",
         inverse="messages are no longer lost",
         reads=("nodes", "rate"),
-        draw=lambda storm: _on_messages(storm, "loss", rate=storm.draw.rate("0.005", "0.4")),
+        draw=lambda generator: _on_messages(generator, "loss", rate=generator.draw.rate("0.005", "0.4")),
         weight=3,
     ),
-    _by_chance(
+    _probabilistic(
         name="duplication",
         does="with probability `rate` a message to or from the nodes arrives again, up to `amount_ns` later",
         inverse="each message arrives once",
-        draw=lambda storm: _on_messages(storm, "duplication", rate=storm.draw.rate("0.01", "0.5"), most_ms=1_000),
+        draw=lambda generator: _on_messages(
+            generator, "duplication", rate=generator.draw.rate("0.01", "0.5"), most_ms=1_000
+        ),
         weight=2,
     ),
-    _by_chance(
+    _probabilistic(
         name="delay",
         does="with probability `rate` a message to or from the nodes is delayed by up to `amount_ns` and may be overtaken",
         inverse="messages have their normal delay",
-        draw=lambda storm: _on_messages(storm, "delay", rate=storm.draw.rate("0.02", "1"), most_ms=1_000),
+        draw=lambda generator: _on_messages(generator, "delay", rate=generator.draw.rate("0.02", "1"), most_ms=1_000),
         weight=3,
     ),
-    _by_chance(
+    _probabilistic(
         name="reordering",
         does=(
             "with probability `rate` a message to or from the nodes is held until a later one on its link overtakes "
             "it, for at most `amount_ns`; FIFO links are not affected"
         ),
         inverse="held messages are delivered and no more are held",
-        draw=lambda storm: _on_messages(storm, "reordering", rate=storm.draw.rate("0.02", "1"), most_ms=1_000),
+        draw=lambda generator: _on_messages(
+            generator, "reordering", rate=generator.draw.rate("0.02", "1"), most_ms=1_000
+        ),
         weight=2,
     ),
     FaultKind(
@@ -67,19 +71,19 @@ KINDS: Final = (
         ),
         inverse="messages have their normal delay",
         reads=("nodes", "amount_ns"),
-        draw=lambda storm: _on_messages(storm, "heavy-tail", most_ms=50),
+        draw=lambda generator: _on_messages(generator, "heavy-tail", most_ms=50),
         most=2,
     ),
     _limit(
         name="bandwidth",
         does="each link to or from the nodes transmits messages one at a time, at `count` bytes of JSON per second",
         inverse="queued messages are sent at once and the limit is removed",
-        draw=lambda storm: _on_messages(storm, "bandwidth", count=storm.draw.logarithmic(1_000, 1_000_000)),
+        draw=lambda generator: _on_messages(generator, "bandwidth", count=generator.draw.logarithmic(1_000, 1_000_000)),
     ),
     _limit(
         name="queue",
         does="each link to or from the nodes holds at most `count` messages in flight and drops the rest",
         inverse="the limit is removed",
-        draw=lambda storm: _on_messages(storm, "queue", count=storm.draw.logarithmic(1, 16)),
+        draw=lambda generator: _on_messages(generator, "queue", count=generator.draw.logarithmic(1, 16)),
     ),
 )

@@ -24,45 +24,45 @@ def needs_operator(fault: Fault) -> bool:
 # --- validation
 
 
-def _no_newcomer(fault: Fault) -> str:
+def _check_join(fault: Fault) -> str:
     return "" if fault.joins else "needs the name of the node that `joins`"
 
 
-def _not_one_node(fault: Fault) -> str:
+def _check_one_node(fault: Fault) -> str:
     here = fault.on is not None and not fault.nodes
     return "" if len(fault.nodes) == 1 or here else "must name exactly one node"
 
 
-def _no_rollback(fault: Fault) -> str:
-    return _not_one_node(fault) or needs_amount(fault)
+def _check_rollback(fault: Fault) -> str:
+    return _check_one_node(fault) or needs_amount(fault)
 
 
 # --- generation
 
 
-def _draw_join(storm: Storm) -> list[Fault]:
-    return [replace(storm.for_a_while("join"), joins=storm.newcomer())] if storm.bounds.is_operated else []
+def _draw_join(generator: Storm) -> list[Fault]:
+    return [replace(generator.timed_fault("join"), joins=generator.newcomer())] if generator.bounds.is_operated else []
 
 
-def _draw_leave(storm: Storm) -> list[Fault]:
+def _draw_leave(generator: Storm) -> list[Fault]:
     """Draw the departure of one node, or of as many at once as the fault budget allows."""
-    if not storm.bounds.is_operated:
+    if not generator.bounds.is_operated:
         return []
-    at_ns, lasts_ns = storm.begin_ns(), storm.lasts_ns()
-    wanted = storm.draw.shuffled(storm.names)[: 1 if storm.draw.happens(1, 2) else len(storm.names)]
-    going = [node for node in wanted if storm.may_go(node, at_ns)]
+    at_ns, lasts_ns = generator.begin_ns(), generator.lasts_ns()
+    wanted = generator.draw.shuffled(generator.names)[: 1 if generator.draw.happens(1, 2) else len(generator.names)]
+    going = [node for node in wanted if generator.reserve_departure(node, at_ns)]
     return [Fault(fault="leave", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=(node,)) for node in going]
 
 
-def _draw_lost_disk(storm: Storm, kind: str, amount_ns: int) -> list[Fault]:
+def _draw_lost_disk(generator: Storm, kind: str, amount_ns: int) -> list[Fault]:
     """Draw a disk loss. Outside the fault budget, the node may restart under its old name."""
-    node, at_ns = storm.draw.choice(storm.names), storm.begin_ns()
-    lost = Fault(fault=kind, at_ns=at_ns, undo_after_ns=storm.lasts_ns(), nodes=(node,), amount_ns=amount_ns)
-    if storm.bounds.is_unbounded and (not storm.bounds.is_operated or storm.draw.happens(1, 2)):
+    node, at_ns = generator.draw.choice(generator.names), generator.begin_ns()
+    lost = Fault(fault=kind, at_ns=at_ns, undo_after_ns=generator.lasts_ns(), nodes=(node,), amount_ns=amount_ns)
+    if generator.bounds.is_unbounded and (not generator.bounds.is_operated or generator.draw.happens(1, 2)):
         return [lost]
-    if not storm.bounds.is_operated or not storm.may_go(node, at_ns):
+    if not generator.bounds.is_operated or not generator.reserve_departure(node, at_ns):
         return []
-    return [replace(lost, joins=storm.newcomer())]
+    return [replace(lost, joins=generator.newcomer())]
 
 
 KINDS: Final = (
@@ -72,7 +72,7 @@ KINDS: Final = (
         inverse="",
         reads=("joins",),
         draw=_draw_join,
-        problem=_no_newcomer,
+        problem=_check_join,
         most=2,
         weight=2,
     ),
@@ -82,7 +82,7 @@ KINDS: Final = (
         inverse="",
         reads=("nodes",),
         draw=_draw_leave,
-        problem=_not_one_node,
+        problem=_check_one_node,
         most=2,
         weight=2,
     ),
@@ -91,8 +91,8 @@ KINDS: Final = (
         does="the node crashes and loses its disk permanently; the operator asks to replace it with the node that `joins`",
         inverse="if no node joins, the same node restarts with an empty disk",
         reads=("nodes", "joins"),
-        draw=lambda storm: _draw_lost_disk(storm, "wipe", 0),
-        problem=_not_one_node,
+        draw=lambda generator: _draw_lost_disk(generator, "wipe", 0),
+        problem=_check_one_node,
         weight=2,
     ),
     FaultKind(
@@ -101,7 +101,7 @@ KINDS: Final = (
         "with the node that `joins`, which gets that disk",
         inverse="if no node joins, the same node restarts with that disk",
         reads=("nodes", "joins", "amount_ns"),
-        draw=lambda storm: _draw_lost_disk(storm, "rollback", storm.draw.logarithmic(10, 2_000) * MS),
-        problem=_no_rollback,
+        draw=lambda generator: _draw_lost_disk(generator, "rollback", generator.draw.logarithmic(10, 2_000) * MS),
+        problem=_check_rollback,
     ),
 )

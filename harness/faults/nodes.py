@@ -12,67 +12,71 @@ from .kind import FaultKind, needs_amount
 from .storm import Storm, in_order
 
 
-def _draw_crash(storm: Storm) -> list[Fault]:
-    if storm.is_lasting:
-        return _within_budget(storm, (storm.draw.choice(storm.names),), storm.begin_ns(), storm.lasts_ns())
-    shape = storm.draw.weighted({"event": 6, "one": 1, "leader": 3, "all": 1, "some": 1})
+def _draw_crash(generator: Storm) -> list[Fault]:
+    if generator.is_lasting:
+        return _within_budget(
+            generator, (generator.draw.choice(generator.names),), generator.begin_ns(), generator.lasts_ns()
+        )
+    shape = generator.draw.weighted({"event": 6, "one": 1, "leader": 3, "all": 1, "some": 1})
     if shape == "event":
-        return _crash_on_event(storm)
-    lasts_ns = _restart_ns(storm)
-    at_ns = storm.begin_ns()
+        return _crash_on_event(generator)
+    lasts_ns = _restart_ns(generator)
+    at_ns = generator.begin_ns()
     if shape == "leader":
-        return _within_budget(storm, (LEADER,), at_ns, lasts_ns)
-    many = {"one": 1, "some": storm.draw.between(1, len(storm.names)), "all": len(storm.names)}[shape]
-    many = max(1, min(many, storm.bounds.down_max))
-    nodes = in_order(storm.draw.shuffled(storm.names)[:many])
-    return _within_budget(storm, nodes, at_ns, lasts_ns)
+        return _within_budget(generator, (LEADER,), at_ns, lasts_ns)
+    count = {"one": 1, "some": generator.draw.between(1, len(generator.names)), "all": len(generator.names)}[shape]
+    count = max(1, min(count, generator.bounds.down_max))
+    nodes = in_order(generator.draw.shuffled(generator.names)[:count])
+    return _within_budget(generator, nodes, at_ns, lasts_ns)
 
 
-def _within_budget(storm: Storm, nodes: tuple[str, ...], at_ns: int, lasts_ns: int) -> list[Fault]:
+def _within_budget(generator: Storm, nodes: tuple[str, ...], at_ns: int, lasts_ns: int) -> list[Fault]:
     crash = Fault(fault="crash", at_ns=at_ns, undo_after_ns=lasts_ns, nodes=nodes)
-    return [crash] if storm.bears(crash, len(nodes)) else []
+    return [crash] if generator.reserve_for(crash, len(nodes)) else []
 
 
-def _crash_on_event(storm: Storm) -> list[Fault]:
-    draw = storm.draw
-    node = "*" if draw.happens(1, 4) else draw.choice(storm.names)
-    series = storm.series(node)
-    restart_ns = draw.logarithmic(1, 20) * MS if draw.happens(1, 2) else _restart_ns(storm)
-    if not storm.may_be_down(len(series) if node == "*" else 1, 0, storm.heal_ns):  # it could start at any time
+def _crash_on_event(generator: Storm) -> list[Fault]:
+    rng = generator.draw
+    node = "*" if rng.happens(1, 4) else rng.choice(generator.names)
+    series = generator.series(node)
+    restart_ns = rng.logarithmic(1, 20) * MS if rng.happens(1, 2) else _restart_ns(generator)
+    if not generator.reserve_downtime(
+        len(series) if node == "*" else 1, 0, generator.heal_ns
+    ):  # it could start at any time
         return []
     return [Fault(fault="crash", on=on, undo_after_ns=restart_ns) for on in series]
 
 
-def _restart_ns(storm: Storm) -> int:
+def _restart_ns(generator: Storm) -> int:
     """Draw a restart delay: zero, or 1 ms to 2 s."""
-    return 0 if storm.draw.happens(1, 4) else storm.draw.logarithmic(1, 2_000) * MS
+    return 0 if generator.draw.happens(1, 4) else generator.draw.logarithmic(1, 2_000) * MS
 
 
-def _draw_crash_loop(storm: Storm) -> list[Fault]:
-    fault = storm.for_a_while("crash-loop")
-    if not storm.bears(fault):
+def _draw_crash_loop(generator: Storm) -> list[Fault]:
+    fault = generator.timed_fault("crash-loop")
+    if not generator.reserve_for(fault):
         return []
-    fault = replace(fault, nodes=(storm.one_or_leader(),), amount_ns=storm.draw.logarithmic(5, 500) * MS)
-    return [replace(fault, count=storm.draw.between(2, 8) if storm.draw.happens(1, 2) else 0)]
+    fault = replace(fault, nodes=(generator.one_or_leader(),), amount_ns=generator.draw.logarithmic(5, 500) * MS)
+    return [replace(fault, count=generator.draw.between(2, 8) if generator.draw.happens(1, 2) else 0)]
 
 
-def _draw_pause(storm: Storm) -> list[Fault]:
-    draw = storm.draw
-    if not storm.is_lasting and draw.happens(1, 2):
-        node = "*" if draw.happens(1, 4) else draw.choice(storm.names)
-        lasts_ns = draw.logarithmic(10, 2_000) * MS
-        return [Fault(fault="pause", on=on, undo_after_ns=lasts_ns) for on in storm.series(node)]
-    pause = storm.for_a_while("pause")
-    if draw.happens(1, 4):
-        many = draw.between(1, len(storm.names))
-        return [replace(pause, nodes=in_order(draw.shuffled(storm.names)[:many]))]
-    return [replace(pause, nodes=(storm.one_or_leader(),))]
+def _draw_pause(generator: Storm) -> list[Fault]:
+    rng = generator.draw
+    if not generator.is_lasting and rng.happens(1, 2):
+        node = "*" if rng.happens(1, 4) else rng.choice(generator.names)
+        lasts_ns = rng.logarithmic(10, 2_000) * MS
+        return [Fault(fault="pause", on=on, undo_after_ns=lasts_ns) for on in generator.series(node)]
+    pause = generator.timed_fault("pause")
+    if rng.happens(1, 4):
+        count = rng.between(1, len(generator.names))
+        return [replace(pause, nodes=in_order(rng.shuffled(generator.names)[:count]))]
+    return [replace(pause, nodes=(generator.one_or_leader(),))]
 
 
-def _draw_slow_node(storm: Storm) -> list[Fault]:
-    fault = storm.for_a_while("slow-node")
-    nodes = () if storm.draw.happens(1, 4) else (storm.one_or_leader(),)
-    return [replace(fault, nodes=nodes, amount_ns=storm.draw.logarithmic(100, 30_000) * MS // 1_000)]
+def _draw_slow_node(generator: Storm) -> list[Fault]:
+    fault = generator.timed_fault("slow-node")
+    nodes = () if generator.draw.happens(1, 4) else (generator.one_or_leader(),)
+    return [replace(fault, nodes=nodes, amount_ns=generator.draw.logarithmic(100, 30_000) * MS // 1_000)]
 
 
 KINDS: Final = (

@@ -51,8 +51,8 @@ def _halves(_: SeededRng, nodes: Sequence[str]) -> Cut:
     return _two_sides(nodes, len(nodes) // 2)
 
 
-def _minority(draw: SeededRng, nodes: Sequence[str]) -> Cut:
-    return _two_sides(nodes, draw.between(1, (len(nodes) - 1) // 2))
+def _minority(rng: SeededRng, nodes: Sequence[str]) -> Cut:
+    return _two_sides(nodes, rng.between(1, (len(nodes) - 1) // 2))
 
 
 def _two_sides(nodes: Sequence[str], size: int) -> Cut:
@@ -87,11 +87,11 @@ def _ring(_: SeededRng, nodes: Sequence[str]) -> Cut:
     )
 
 
-def _random(draw: SeededRng, nodes: Sequence[str]) -> Cut:
+def _random(rng: SeededRng, nodes: Sequence[str]) -> Cut:
     """Cut each directed link independently, with a probability from 1/8 to 7/8. At least one link is cut."""
     links = [f"{sender}>{receiver}" for sender, receiver in permutations(nodes, 2)]
-    chance = draw.between(1, 7)
-    return Cut(links=tuple(link for link in links if draw.happens(chance, 8)) or (draw.choice(links),))
+    chance = rng.between(1, 7)
+    return Cut(links=tuple(link for link in links if rng.happens(chance, 8)) or (rng.choice(links),))
 
 
 SHAPES: Final = (
@@ -130,38 +130,38 @@ def _problem(fault: Fault) -> str:
     return ""
 
 
-def _draw(storm: Storm) -> list[Fault]:
-    draw = storm.draw
-    shape = draw.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(storm.names)})
-    cut = shape.cuts(draw, draw.shuffled(storm.names))
-    if draw.happens(1, 4):
-        cut = with_clients(draw, cut, storm.names, storm.clients)
-    sides = cut.sides if draw.happens(1, 2) else cut.sides[::-1]
-    mode = draw.weighted(MODES)
+def _draw(generator: Storm) -> list[Fault]:
+    rng = generator.draw
+    shape = rng.weighted({shape: shape.weight for shape in SHAPES if shape.least <= len(generator.names)})
+    cut = shape.cuts(rng, rng.shuffled(generator.names))
+    if rng.happens(1, 4):
+        cut = with_clients(rng, cut, generator.names, generator.clients)
+    sides = cut.sides if rng.happens(1, 2) else cut.sides[::-1]
+    mode = rng.weighted(MODES)
     fault = Fault(
         fault="partition",
-        undo_after_ns=storm.lasts_ns(),
+        undo_after_ns=generator.lasts_ns(),
         sides=sides,
         cut=cut.links,
         mode=mode,
-        amount_ns=draw.logarithmic(20, SLOW_MAX_MS) * MS if mode == "slow" else 0,
-        one_way=not cut.links and draw.happens(1, 4),
+        amount_ns=rng.logarithmic(20, SLOW_MAX_MS) * MS if mode == "slow" else 0,
+        one_way=not cut.links and rng.happens(1, 4),
     )
-    if draw.happens(1, 4) and mode != "slow":
-        return [replace(fault, on=on) for on in storm.series("*")]
-    return [replace(fault, at_ns=storm.begin_ns())]
+    if rng.happens(1, 4) and mode != "slow":
+        return [replace(fault, on=on) for on in generator.series("*")]
+    return [replace(fault, at_ns=generator.begin_ns())]
 
 
-def with_clients(draw: SeededRng, cut: Cut, nodes: Sequence[str], clients: Sequence[str]) -> Cut:
+def with_clients(rng: SeededRng, cut: Cut, nodes: Sequence[str], clients: Sequence[str]) -> Cut:
     """Put each client on a random side. If the partition is a set of links, a client shares a random node's cuts."""
     if not cut.links:
         both = [list(side) for side in (*cut.sides, ())][:2]
         for client in clients:
-            both[draw.below(2)].append(client)
+            both[rng.below(2)].append(client)
         return Cut(sides=tuple(tuple(side) for side in both))
     links = list(cut.links)
     for client in clients:
-        links += _beside(client, draw.choice(nodes), cut.links)
+        links += _beside(client, rng.choice(nodes), cut.links)
     return Cut(links=tuple(links))
 
 

@@ -76,7 +76,7 @@ class Storm:
 
     def __init__(
         self,
-        draw: SeededRng,
+        rng: SeededRng,
         kinds: Sequence[str],
         bounds: Bounds,
         *,
@@ -85,13 +85,13 @@ class Storm:
         heal_ns: int,
         timeout_ns: int,
     ) -> None:
-        self.draw, self.kinds, self.bounds = draw, kinds, bounds
+        self.draw, self.kinds, self.bounds = rng, kinds, bounds
         self.names, self.clients, self.heal_ns = names, clients, heal_ns
         self.earliest_ns, self.is_lasting = 0, False
         self.gone: list[str] = []
-        self.tempo_ms = draw.logarithmic(20, 6 * timeout_ns // MS)
+        self.tempo_ms = rng.logarithmic(20, 6 * timeout_ns // MS)
         self._down: list[tuple[int, int]] = []
-        self._spoilt: list[str] = []
+        self._lost: list[str] = []
         self._newcomers = 0
 
     def begin_ns(self) -> int:
@@ -102,29 +102,29 @@ class Storm:
         """Draw a duration between a third of `tempo_ms` and three times it. The heal ends a fault early."""
         return self.draw.logarithmic(self.tempo_ms // 3, 3 * self.tempo_ms) * MS
 
-    def for_a_while(self, kind: str) -> Fault:
+    def timed_fault(self, kind: str) -> Fault:
         """Draw a fault with a random start time and duration."""
         return Fault(fault=kind, at_ns=self.begin_ns(), undo_after_ns=self.lasts_ns())
 
-    def bears(self, fault: Fault, many: int = 1) -> bool:
+    def reserve_for(self, fault: Fault, count: int = 1) -> bool:
         """Call `reserve_downtime` for the duration of `fault`."""
         at_ns = fault.at_ns or 0
-        return self.may_be_down(many, at_ns, at_ns + (fault.undo_after_ns or 0))
+        return self.reserve_downtime(count, at_ns, at_ns + (fault.undo_after_ns or 0))
 
-    def some(self) -> tuple[str, ...]:
+    def one_or_all(self) -> tuple[str, ...]:
         """Draw either all nodes (an empty tuple) or one node."""
         return () if self.draw.happens(1, 2) else (self.draw.choice(self.names),)
 
     def series(self, node: str) -> list[Occurrence]:
         """Draw the k-th occurrence of a random event, and possibly the 2k-th, 3k-th and so on."""
-        draw = self.draw
-        if draw.happens(1, 2):
-            event, largest = draw.choice(EFFECTS), 200
+        rng = self.draw
+        if rng.happens(1, 2):
+            event, largest = rng.choice(EFFECTS), 200
         else:
-            event, largest = f"note:{draw.weighted(NOTES)}", 10
-        k = draw.logarithmic(1, largest)
-        many = draw.between(2, 12) if draw.happens(1, 2) else 1
-        return [Occurrence(node, event, k * time) for time in range(1, many + 1)]
+            event, largest = f"note:{rng.weighted(NOTES)}", 10
+        k = rng.logarithmic(1, largest)
+        count = rng.between(2, 12) if rng.happens(1, 2) else 1
+        return [Occurrence(node, event, k * time) for time in range(1, count + 1)]
 
     def one_or_leader(self) -> str:
         """Draw either the leader placeholder or a random node."""
@@ -135,25 +135,25 @@ class Storm:
         self._newcomers += 1
         return f"n{len(self.names) + self._newcomers}"
 
-    def may_be_down(self, many: int, begin_ns: int, end_ns: int) -> bool:
-        """Reserve downtime for `many` more nodes in the interval. Return False if that would exceed the bounds."""
+    def reserve_downtime(self, count: int, begin_ns: int, end_ns: int) -> bool:
+        """Reserve downtime for `count` more nodes in the interval. Return False if that would exceed the bounds."""
         if self.bounds.down_max >= len(self.names):
             return True
         overlapping = sum(1 for begin, end in self._down if begin <= end_ns and begin_ns <= end)
-        if overlapping + many > self.bounds.down_max:
+        if overlapping + count > self.bounds.down_max:
             return False
-        self._down += [(begin_ns, end_ns)] * many
+        self._down += [(begin_ns, end_ns)] * count
         return True
 
-    def may_spoil(self, node: str) -> bool:
+    def reserve_data_loss(self, node: str) -> bool:
         """Count `node` as one that loses data on disk. Return False if that would exceed the bounds."""
-        if node not in self._spoilt and len(self._spoilt) < self.bounds.lost_max:
-            self._spoilt.append(node)
-        return node in self._spoilt
+        if node not in self._lost and len(self._lost) < self.bounds.lost_max:
+            self._lost.append(node)
+        return node in self._lost
 
-    def may_go(self, node: str, at_ns: int) -> bool:
+    def reserve_departure(self, node: str, at_ns: int) -> bool:
         """Count `node` as permanently lost from `at_ns` on. Return False if that would exceed the bounds."""
-        if node in self.gone or not self.may_spoil(node) or not self.may_be_down(1, at_ns, self.heal_ns):
+        if node in self.gone or not self.reserve_data_loss(node) or not self.reserve_downtime(1, at_ns, self.heal_ns):
             return False
         self.gone.append(node)
         return True
@@ -165,17 +165,17 @@ class Storm:
         if fault.joins:
             self._newcomers = max(self._newcomers, int(fault.joins[1:]) - len(self.names))
         if is_gone or fault.fault == "rot":
-            self._spoilt += [node for node in fault.nodes if node not in self._spoilt]
+            self._lost += [node for node in fault.nodes if node not in self._lost]
         if is_gone:
             self.gone += fault.nodes
             self._down.append((begin_ns, self.heal_ns))
         elif fault.fault in STOPPING:
             self._down += [(begin_ns, end_ns)] * max(1, len(fault.nodes))
 
-    def forsaken(self) -> tuple[str, ...]:
+    def draw_permanent_crashes(self) -> tuple[str, ...]:
         """Draw the nodes that crash permanently at the heal. Together with other lost nodes they are a minority."""
-        most = min(self.bounds.lost_max, (len(self.names) - 1) // 2) - len(self._spoilt)
-        many = self.draw.between(0, max(0, most))
-        left = [name for name in self.names if name not in self._spoilt]
-        self.gone += (names := in_order(self.draw.shuffled(left)[:many]))
+        most = min(self.bounds.lost_max, (len(self.names) - 1) // 2) - len(self._lost)
+        count = self.draw.between(0, max(0, most))
+        left = [name for name in self.names if name not in self._lost]
+        self.gone += (names := in_order(self.draw.shuffled(left)[:count]))
         return names

@@ -26,7 +26,7 @@ from typing import Any, Final
 from ...histories.errors import NondeterministicRun
 from ..plan import Plan
 from ..randomness import stream
-from .guarded import GUARDED, Guarded, Guest
+from .guarded import GUARDED, Caller, Guarded
 from .sites import CallSite, call_of
 
 Guard = Callable[..., Any]
@@ -43,14 +43,14 @@ def fenced(plan: Plan, factories: Iterable[Any] = ()) -> Iterator[None]:
     Raises:
         NondeterministicRun: A node or client made a forbidden call, even if it caught the exception.
     """
-    scope = _Fence(plan)
-    with _standing(scope, modules_of(factories)):
+    scope = _Scope(plan)
+    with _activate(scope, modules_of(factories)):
         yield
     if scope.caught is not None:
         raise scope.caught
 
 
-class _Fence:
+class _Scope:
     """The guard state of one run.
 
     Attributes:
@@ -60,17 +60,17 @@ class _Fence:
     def __init__(self, plan: Plan) -> None:
         self.caught: NondeterministicRun | None = None
         self._plan = plan
-        self._luck: dict[str, Random] = {}
+        self._rngs: dict[str, Random] = {}
 
-    def answer(self, target: Guarded, original: Guard, call: CallSite) -> Guard:
+    def intercept(self, target: Guarded, original: Guard, call: CallSite) -> Guard:
         """Return the function to call instead of `original`.
 
         Raises:
             NondeterministicRun: The call is forbidden.
         """
-        if self._plan.fences == "virtual" and target.answer is not None:
-            return target.answer(Guest(call.clock, self._luck_of(call.address)), original)
-        alternative = " (or simulate the call with --determinism virtual)" if target.answer is not None else ""
+        if self._plan.fences == "virtual" and target.substitute is not None:
+            return target.substitute(Caller(call.clock, self._rng_of(call.address)), original)
+        alternative = " (or simulate the call with --determinism virtual)" if target.substitute is not None else ""
         caught = NondeterministicRun(
             f"{self._plan.system} ({self._plan.variant})",
             f"{target.shown} is called at {call.site}; use {target.instead} instead{alternative}",
@@ -78,15 +78,15 @@ class _Fence:
         self.caught = self.caught or caught
         raise caught
 
-    def _luck_of(self, address: str) -> Random:
-        if address not in self._luck:
-            self._luck[address] = stream(self._plan.seed, "virtual", address)
-        return self._luck[address]
+    def _rng_of(self, address: str) -> Random:
+        if address not in self._rngs:
+            self._rngs[address] = stream(self._plan.seed, "virtual", address)
+        return self._rngs[address]
 
 
 # --- the originals are patched while any thread has a guarded run
 
-_fences: Final[dict[int, list[_Fence]]] = {}
+_scopes: Final[dict[int, list[_Scope]]] = {}
 """The active scopes by thread, innermost last."""
 
 _replaced: Final[list[tuple[Any, str, Guard]]] = []
@@ -99,20 +99,20 @@ _changing: Final = threading.Lock()
 
 
 @contextmanager
-def _standing(scope: _Fence, modules: Iterable[ModuleType]) -> Iterator[None]:
+def _activate(scope: _Scope, modules: Iterable[ModuleType]) -> Iterator[None]:
     thread = get_ident()
     with _changing:
-        _fences.setdefault(thread, []).append(scope)
+        _scopes.setdefault(thread, []).append(scope)
     try:
         with _changing:
             _replace(modules)
         yield
     finally:
         with _changing:
-            _fences[thread].remove(scope)
-            if not _fences[thread]:
-                del _fences[thread]
-            if not _fences:
+            _scopes[thread].remove(scope)
+            if not _scopes[thread]:
+                del _scopes[thread]
+            if not _scopes:
                 _restore()
 
 
@@ -152,11 +152,11 @@ def _guard_of(target: Guarded, original: Guard) -> Guard:
 def _new_guard(target: Guarded, original: Guard) -> Guard:
     @wraps(original)
     def guard(*arguments: Any, **named: Any) -> Any:
-        scopes = _fences.get(get_ident())
+        scopes = _scopes.get(get_ident())
         if scopes and target.offends(*arguments, **named):
             call = call_of(_caller())
             if call is not None:
-                return scopes[-1].answer(target, original, call)(*arguments, **named)
+                return scopes[-1].intercept(target, original, call)(*arguments, **named)
         return original(*arguments, **named)
 
     return guard

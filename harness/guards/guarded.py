@@ -27,7 +27,7 @@ from ...impl.node import SECOND, Clock
 
 
 @dataclass(frozen=True, slots=True)
-class Guest:
+class Caller:
     """The simulated clock and RNG of the calling node or client.
 
     Attributes:
@@ -36,11 +36,11 @@ class Guest:
     """
 
     clock: Clock
-    luck: Random
+    rng: Random
 
 
 Function: TypeAlias = Callable[..., Any]
-Answer: TypeAlias = Callable[[Guest, Function], Function]
+Substitute: TypeAlias = Callable[[Caller, Function], Function]
 """Takes the caller and the original function, and returns the function to call instead."""
 
 
@@ -67,7 +67,7 @@ class Guarded:
     attribute: str
     shown: str
     instead: str
-    answer: Answer | None = None
+    substitute: Substitute | None = None
     offends: Callable[..., bool] = _always
 
     def find(self) -> tuple[Any, Function | None]:
@@ -80,7 +80,7 @@ class Guarded:
 
 CLOCK: Final = "context.clock"
 TIMERS: Final = "timers"
-DICE: Final = "context.rng"
+RNG: Final = "context.rng"
 SENDING: Final = "out.send"
 STEPS: Final = "timers; a handler is one atomic step"
 
@@ -88,45 +88,45 @@ STEPS: Final = "timers; a handler is one atomic step"
 # --- clocks
 
 
-def _wall_ns(guest: Guest, _: Function) -> Function:
-    return lambda: guest.clock.wall_ns()  # noqa: PLW0108  # the call takes no arguments, as the original
+def _wall_ns(caller: Caller, _: Function) -> Function:
+    return lambda: caller.clock.wall_ns()  # noqa: PLW0108  # the call takes no arguments, as the original
 
 
-def _wall(guest: Guest, _: Function) -> Function:
-    return lambda: guest.clock.wall_ns() / SECOND
+def _wall(caller: Caller, _: Function) -> Function:
+    return lambda: caller.clock.wall_ns() / SECOND
 
 
-def _counted_ns(guest: Guest, _: Function) -> Function:
-    return lambda: guest.clock.monotonic_ns()  # noqa: PLW0108  # as above
+def _counted_ns(caller: Caller, _: Function) -> Function:
+    return lambda: caller.clock.monotonic_ns()  # noqa: PLW0108  # as above
 
 
-def _counted(guest: Guest, _: Function) -> Function:
-    return lambda: guest.clock.monotonic_ns() / SECOND
+def _counted(caller: Caller, _: Function) -> Function:
+    return lambda: caller.clock.monotonic_ns() / SECOND
 
 
-def _by_number_ns(guest: Guest, _: Function) -> Function:
+def _by_number_ns(caller: Caller, _: Function) -> Function:
     def read(clock: int) -> int:
         is_wall = clock == getattr(time, "CLOCK_REALTIME", None)
-        return guest.clock.wall_ns() if is_wall else guest.clock.monotonic_ns()
+        return caller.clock.wall_ns() if is_wall else caller.clock.monotonic_ns()
 
     return read
 
 
-def _by_number(guest: Guest, original: Function) -> Function:
-    return lambda clock: _by_number_ns(guest, original)(clock) / SECOND
+def _by_number(caller: Caller, original: Function) -> Function:
+    return lambda clock: _by_number_ns(caller, original)(clock) / SECOND
 
 
-def _date(guest: Guest, _: Function) -> Function:
+def _date(caller: Caller, _: Function) -> Function:
     """Return the node's date. Simulated nodes use UTC."""
-    return lambda *_: time.gmtime(guest.clock.wall_ns() // SECOND)
+    return lambda *_: time.gmtime(caller.clock.wall_ns() // SECOND)
 
 
-def _date_in_words(guest: Guest, _: Function) -> Function:
-    return lambda *_: time.asctime(time.gmtime(guest.clock.wall_ns() // SECOND))
+def _date_in_words(caller: Caller, _: Function) -> Function:
+    return lambda *_: time.asctime(time.gmtime(caller.clock.wall_ns() // SECOND))
 
 
-def _formatted(guest: Guest, original: Function) -> Function:
-    return lambda form: original(form, time.gmtime(guest.clock.wall_ns() // SECOND))
+def _formatted(caller: Caller, original: Function) -> Function:
+    return lambda form: original(form, time.gmtime(caller.clock.wall_ns() // SECOND))
 
 
 def _now(*arguments: Any) -> bool:
@@ -140,7 +140,7 @@ def _formats_now(*arguments: Any) -> bool:
 
 COUNTING: Final = ("monotonic", "perf_counter", "process_time", "thread_time")
 
-CLOCKS: Final[Mapping[str, tuple[Answer, Callable[..., bool]]]] = {
+CLOCKS: Final[Mapping[str, tuple[Substitute, Callable[..., bool]]]] = {
     "time": (_wall, _always),
     "time_ns": (_wall_ns, _always),
     **dict.fromkeys(COUNTING, (_counted, _always)),
@@ -154,48 +154,48 @@ CLOCKS: Final[Mapping[str, tuple[Answer, Callable[..., bool]]]] = {
 
 
 def _clocks() -> Iterator[Guarded]:
-    for name, (answer, offends) in CLOCKS.items():
-        yield Guarded("time", "", name, f"time.{name}", CLOCK, answer, offends)
+    for name, (substitute, offends) in CLOCKS.items():
+        yield Guarded("time", "", name, f"time.{name}", CLOCK, substitute, offends)
 
 
 # --- randomness
 
 
-def _rng(name: str) -> Answer:
-    return lambda guest, _: getattr(guest.luck, name)
+def _rng(name: str) -> Substitute:
+    return lambda caller, _: getattr(caller.rng, name)
 
 
-def _bytes(guest: Guest, _: Function) -> Function:
-    return lambda size, _flags=0: guest.luck.randbytes(size)
+def _bytes(caller: Caller, _: Function) -> Function:
+    return lambda size, _flags=0: caller.rng.randbytes(size)
 
 
-def _seeded(guest: Guest, original: Function) -> Function:
-    return lambda generator, *_, **__: original(generator, guest.luck.getrandbits(128))
+def _seeded(caller: Caller, original: Function) -> Function:
+    return lambda generator, *_, **__: original(generator, caller.rng.getrandbits(128))
 
 
 def _has_no_seed(_: Random, a: Any = None, *__: Any, **___: Any) -> bool:
     return a is None
 
 
-def _through(_: Guest, original: Function) -> Function:
+def _through(_: Caller, original: Function) -> Function:
     """Return the original, whose source of randomness is already guarded."""
     return original
 
 
-def _dicing() -> Iterator[Guarded]:
+def _random_sources() -> Iterator[Guarded]:
     for name in random.__all__:
         if name[0].islower():
-            yield Guarded("random", "", name, f"random.{name}", DICE, _rng(name))
-    yield Guarded("random", "Random", "seed", "random.Random without a seed", DICE, _seeded, _has_no_seed)
+            yield Guarded("random", "", name, f"random.{name}", RNG, _rng(name))
+    yield Guarded("random", "Random", "seed", "random.Random without a seed", RNG, _seeded, _has_no_seed)
     for name in secrets.__all__:
         if name[0].islower() and name != "compare_digest":
-            yield Guarded("secrets", "", name, f"secrets.{name}", DICE, _through)
-    yield Guarded("uuid", "", "uuid4", "uuid.uuid4", DICE, _through)
+            yield Guarded("secrets", "", name, f"secrets.{name}", RNG, _through)
+    yield Guarded("uuid", "", "uuid4", "uuid.uuid4", RNG, _through)
     for name in ("uuid1", "uuid6", "uuid7"):  # they keep the last timestamp in module state
-        yield Guarded("uuid", "", name, f"uuid.{name}", DICE)
-    yield Guarded("random", "", "_urandom", "random.SystemRandom", DICE, _bytes)
+        yield Guarded("uuid", "", name, f"uuid.{name}", RNG)
+    yield Guarded("random", "", "_urandom", "random.SystemRandom", RNG, _bytes)
     for name in ("urandom", "getrandom"):
-        yield Guarded("os", "", name, f"os.{name}", DICE, _bytes)
+        yield Guarded("os", "", name, f"os.{name}", RNG, _bytes)
 
 
 # --- threads, processes and sockets
@@ -213,7 +213,7 @@ FORBIDDEN: Final[tuple[tuple[str, str, str, str, str], ...]] = (
 )
 """Calls forbidden in both modes: module, class, attribute, display name and alternative."""
 
-GUARDED: Final[tuple[Guarded, ...]] = (*_clocks(), *_dicing(), *(Guarded(*fields) for fields in FORBIDDEN))
+GUARDED: Final[tuple[Guarded, ...]] = (*_clocks(), *_random_sources(), *(Guarded(*fields) for fields in FORBIDDEN))
 
 IMPORTED: Final = (_thread, multiprocessing.process, os, random, secrets, socket, subprocess, threading, time, uuid)
 """Modules imported here so that they are guarded from the start. asyncio is guarded only if already loaded."""

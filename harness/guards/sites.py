@@ -9,8 +9,8 @@ from typing import Any, Final
 
 from ...impl.node import Clock
 
-FENCES: Final = __name__.removesuffix(".sites")
-HARNESS: Final = FENCES.removesuffix("guards")
+GUARDS: Final = __name__.removesuffix(".sites")
+HARNESS: Final = GUARDS.removesuffix("guards")
 LIBRARY: Final = sysconfig.get_paths()["stdlib"]
 
 
@@ -41,7 +41,7 @@ def call_of(frame: FrameType) -> CallSite | None:
     at: FrameType | None = frame
     while at is not None:
         module = _module_of(at)
-        if module.startswith(HARNESS) and not module.startswith(FENCES):
+        if module.startswith(HARNESS) and not module.startswith(GUARDS):
             return _call(at, f"{found.f_code.co_filename}:{found.f_lineno}")
         if at.f_code.co_filename.startswith("<frozen importlib"):
             return None
@@ -67,7 +67,7 @@ def _call(frame: FrameType, site: str) -> CallSite | None:
 def _distance(frame: FrameType) -> int:
     """Rank a frame as a call site: 0 for user code, 1 for a package, 2 for the standard library, 3 for the guards."""
     filename = frame.f_code.co_filename
-    if _module_of(frame).startswith(FENCES):
+    if _module_of(frame).startswith(GUARDS):
         return 3
     if "site-packages" in filename:
         return 1

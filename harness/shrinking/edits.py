@@ -39,7 +39,7 @@ def with_faults(plan: Plan, faults: Iterable[Fault]) -> Plan:
 
     return replace(
         with_operations(plan, node=lambda node: present(node) or ""),
-        faults=tuple(renamed for fault in remaining if (renamed := among(fault, present)) is not None),
+        faults=tuple(renamed for fault in remaining if (renamed := rename_nodes(fault, present)) is not None),
         forsaken=tuple(node for node in plan.forsaken if node not in gone),
         deliveries={
             name: delivery
@@ -64,7 +64,7 @@ def with_fault(plan: Plan, at: int, *faults: Fault) -> Plan:
     return with_faults(plan, (*plan.faults[:at], *faults, *plan.faults[at + 1 :]))
 
 
-def among(fault: Fault, rename: Rename) -> Fault | None:
+def rename_nodes(fault: Fault, rename: Rename) -> Fault | None:
     """Return the fault with its nodes renamed or removed, or None if it no longer affects any node."""
     nodes = _renamed(fault.nodes, rename)
     sides = tuple(side for side in (_renamed(side, rename) for side in fault.sides) if side)
@@ -90,17 +90,17 @@ def _renamed(names: Iterable[str], rename: Rename) -> tuple[str, ...]:
     return tuple(new for name in names if (new := rename(name)) is not None)
 
 
-def moved(plan: Plan, move: Callable[[int], int]) -> Plan:
+def map_times(plan: Plan, move: Callable[[int], int]) -> Plan:
     """Return the plan with `move` applied to every time. Fault durations follow from their new start and end."""
     phases = plan.phases
     return replace(
         with_operations(plan, at_ns=move),
-        faults=tuple(_fault_moved(fault, move) for fault in plan.faults),
+        faults=tuple(_map_fault_times(fault, move) for fault in plan.faults),
         phases=Phases(move(phases.heal_ns), move(phases.quiet_ns), move(phases.final_ns), max(1, move(phases.end_ns))),
     )
 
 
-def _fault_moved(fault: Fault, move: Callable[[int], int]) -> Fault:
+def _map_fault_times(fault: Fault, move: Callable[[int], int]) -> Fault:
     if fault.at_ns is None:
         return fault
     at_ns = move(fault.at_ns)
@@ -112,10 +112,10 @@ def _fault_moved(fault: Fault, move: Callable[[int], int]) -> Fault:
 def prolonged(plan: Plan, until_ns: int) -> Plan:
     """Return the plan with its final phase postponed so that it ends at `until_ns`."""
     phases, more_ns = plan.phases, until_ns - plan.phases.end_ns
-    return moved(plan, lambda at_ns: at_ns + more_ns if at_ns >= phases.final_ns > phases.heal_ns else at_ns)
+    return map_times(plan, lambda at_ns: at_ns + more_ns if at_ns >= phases.final_ns > phases.heal_ns else at_ns)
 
 
-def ended(plan: Plan, end_ns: int) -> Plan:
+def truncate_at(plan: Plan, end_ns: int) -> Plan:
     """Return the plan without anything that starts at or after `end_ns`."""
     end_ns = max(1, end_ns)
     phases = plan.phases
@@ -142,7 +142,7 @@ def without_nodes(plan: Plan, gone: Iterable[str]) -> Plan:
     def rename(name: str) -> str | None:
         return None if name in lost else names.get(name, name)
 
-    faults = [renamed for fault in plan.faults if (renamed := among(fault, rename)) is not None]
+    faults = [renamed for fault in plan.faults if (renamed := rename_nodes(fault, rename)) is not None]
     return replace(
         with_faults(with_operations(plan, node=lambda node: replacements.get(node, node)), faults),
         nodes=len(left),

@@ -67,7 +67,7 @@ class Failure:
         run: The failing run.
         at_ns: The time by which the anomaly is complete. The rest of the run is not needed.
         retrace: Repeats the run with a full trace, or None if that is not possible.
-        basis: The preconditions that a smaller plan must keep.
+        preconditions: The preconditions that a smaller plan must keep.
     """
 
     run: Run

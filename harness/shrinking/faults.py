@@ -18,7 +18,7 @@ from ..plan import LEADER, Fault, Occurrence, Plan
 from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, greedily
 
-ONE_OF: Final = {"crash-loop": "crash"}
+SINGLE_KINDS: Final = {"crash-loop": "crash"}
 """Maps a repeating fault kind to the kind of a single repetition."""
 
 
@@ -43,7 +43,7 @@ def _with_two_in_one(plan: Plan) -> Iterator[Plan]:
     for (first, one), (second, other) in combinations(enumerate(plan.faults), 2):
         if one.fault == other.fault and not (one.joins or other.joins):
             rest = [fault for at, fault in enumerate(plan.faults) if at not in (first, second)]
-            for both in filter(_makes_sense, _two_in_one(one, other)):
+            for both in filter(_is_valid, _two_in_one(one, other)):
                 yield with_faults(plan, [*rest[:first], both, *rest[first:]])
 
 
@@ -69,11 +69,11 @@ def _with_a_simpler_one(plan: Plan, at: int) -> Iterator[Plan]:
     fault = plan.faults[at]
     for change in _simplifications(fault, plan.node_ids):
         simpler = replace(fault, **change)
-        if simpler != fault and _makes_sense(simpler):
+        if simpler != fault and _is_valid(simpler):
             yield with_fault(plan, at, simpler)
 
 
-def _makes_sense(fault: Fault) -> bool:
+def _is_valid(fault: Fault) -> bool:
     return fault.fault not in FAULTS or not FAULTS[fault.fault].problem(fault)
 
 
@@ -83,8 +83,8 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
     if kind is not None:
         unread = set(Fault.__struct_fields__) - {"fault", "at_ns", "on", "undo_after_ns", "joins", "nodes", *kind.reads}
         yield {name: getattr(plain, name) for name in sorted(unread)}
-    if fault.fault in ONE_OF:
-        yield {"fault": ONE_OF[fault.fault], "amount_ns": 0, "count": 0}
+    if fault.fault in SINGLE_KINDS:
+        yield {"fault": SINGLE_KINDS[fault.fault], "amount_ns": 0, "count": 0}
     if fault.undo_after_ns is not None:
         yield {"undo_after_ns": None}
     if fault.one_way:
@@ -139,7 +139,7 @@ def _rounder(fault: Fault) -> Iterator[dict[str, Any]]:
 # A timed fault misses its moment once an earlier event is removed, but a fault at the third vote of n2 does not.
 # Neither form is simpler. Converting is useful because other passes may then remove more.
 
-SHORTLY: Final = 6
+TRIGGER_CANDIDATES_MAX: Final = 6
 """The number of notes before a fault's start that are considered as its trigger."""
 
 
@@ -211,7 +211,7 @@ def _before(fault: Fault, notes: list[Note], plan: Plan) -> Iterator[Occurrence]
     if LEADER in names:
         names.add(next((on.node for on in reversed(happened) if on.event == "note:leads"), plan.node_ids[0]))
     for places in (names, set(plan.node_ids)):
-        recent = [on for on in happened if on.node in places][-SHORTLY:]
+        recent = [on for on in happened if on.node in places][-TRIGGER_CANDIDATES_MAX:]
         if recent:
             yield min(reversed(recent), key=lambda on: on.k)
 

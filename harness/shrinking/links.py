@@ -23,16 +23,16 @@ from ..plan import Delay, Delivery, Link
 from .edits import UNITS_NS
 from .failure import Failure, Proposals
 
-FATES_MAX: Final = 40
+OVERRIDES_MAX: Final = 40
 """The maximum number of overrides to start from. With more, too many would remain after shrinking."""
 
-LATE: Final = (50, 10, 4, 2, 1)
+LATE_FACTORS: Final = (50, 10, 4, 2, 1)
 """Thresholds for a late message, in multiples of the median delay. The first ones select the fewest messages."""
 
 CALM: Final = Link(delay=Delay(shape="constant", min_ns=MS, max_ns=MS), fifo=True)
 
 
-def calmer_world(failure: Failure) -> Proposals:
+def simpler_environment(failure: Failure) -> Proposals:
     """Use reliable FIFO links with constant delay and default disks and clocks, all at once or one at a time."""
     plan = failure.plan
     if (yield replace(plan, links={"*": CALM}, disks={}, clocks={}, deliveries={})):
@@ -58,7 +58,7 @@ def fewer_deliveries(failure: Failure) -> Proposals:
 
 
 @dataclass
-class Fate:
+class MessageOutcome:
     """The observed outcome of sending one message.
 
     Attributes:
@@ -74,12 +74,12 @@ class Fate:
     why: str = ""
 
 
-def fixed_fates(failure: Failure) -> Proposals:
+def override_deliveries(failure: Failure) -> Proposals:
     """Add overrides for the lost and late messages: first those that no partition dropped, then all."""
     if failure.retrace is None or failure.plan.deliveries:
         return
     plan = failure.plan
-    outcomes = fates_of(failure.retrace().evidence.trace)
+    outcomes = message_outcomes(failure.retrace().evidence.trace)
     delays = [outcome.delays[0] for outcome in outcomes if outcome.delays]
     if not delays:
         return
@@ -87,21 +87,21 @@ def fixed_fates(failure: Failure) -> Proposals:
     cuts = {fault.fault for fault in plan.faults if fault.sides or fault.cut}
     links = {"*": Link(delay=Delay(shape="constant", min_ns=usual_ns, max_ns=usual_ns))}
     for chosen in ([outcome for outcome in outcomes if outcome.why not in cuts], outcomes):
-        for late, which in product(LATE, (0, -1)):
+        for late, which in product(LATE_FACTORS, (0, -1)):
             deliveries = _overrides(chosen, late * usual_ns, which)
-            if len(deliveries) <= FATES_MAX and (yield replace(plan, links=links, deliveries=deliveries)):
+            if len(deliveries) <= OVERRIDES_MAX and (yield replace(plan, links=links, deliveries=deliveries)):
                 break
 
 
-def fates_of(trace: Trace) -> list[Fate]:
+def message_outcomes(trace: Trace) -> list[MessageOutcome]:
     """Return the outcome of each message in the order of sending, except for messages still in flight."""
-    outcomes: dict[Any, Fate] = {}
+    outcomes: dict[Any, MessageOutcome] = {}
     sent: Counter[str] = Counter()
     for note in trace:
         if note.kind == "send":
             link = f"{note.node}>{note.fact('to')}"
             sent[link] += 1
-            outcomes[note.fact("message_id")] = Fate(f"{link}#{sent[link]}", note.time)
+            outcomes[note.fact("message_id")] = MessageOutcome(f"{link}#{sent[link]}", note.time)
         elif note.kind == "deliver":
             outcome = outcomes[note.fact("message_id")]
             outcome.delays.append(note.time - outcome.sent_ns)
@@ -110,7 +110,7 @@ def fates_of(trace: Trace) -> list[Fate]:
     return [outcome for outcome in outcomes.values() if outcome.delays or outcome.why]
 
 
-def _overrides(outcomes: Sequence[Fate], late_ns: int, which: int) -> dict[str, Delivery]:
+def _overrides(outcomes: Sequence[MessageOutcome], late_ns: int, which: int) -> dict[str, Delivery]:
     """Return overrides for lost and late messages. Only one copy is delivered: the one at index `which`."""
     overrides = {}
     for outcome in outcomes:
@@ -121,7 +121,7 @@ def _overrides(outcomes: Sequence[Fate], late_ns: int, which: int) -> dict[str, 
     return overrides
 
 
-def rounder_fates(failure: Failure) -> Proposals:
+def rounder_deliveries(failure: Failure) -> Proposals:
     """Round the delays of overrides up to 1 s, 100 ms, 10 ms or 1 ms, all together or one at a time."""
     plan = failure.plan
     all_then_each = [list(plan.deliveries), *([name] for name in plan.deliveries)]

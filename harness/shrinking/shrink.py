@@ -22,19 +22,19 @@ from ..plan import Plan, write_plan
 from ..simulator.run import Run
 from .failure import Failure, Simplify
 from .faults import at_events, at_times, earlier_events, fewer_faults, merged_faults, simpler_faults
-from .links import calmer_world, fewer_deliveries, fixed_fates, rounder_fates
+from .links import fewer_deliveries, override_deliveries, rounder_deliveries, simpler_environment
 from .smaller import (
-    as_begun,
     cut_time,
     fewer_clients,
     fewer_nodes,
     fewer_operations,
     less_waiting,
     numbered_clients,
+    observed_start_times,
     one_key,
-    other_luck,
+    other_seeds,
     rounder_times,
-    smaller_with_luck,
+    smaller_with_other_seeds,
 )
 
 REPLAYS_MAX: Final = 3_000
@@ -56,24 +56,24 @@ class Strategy(NamedTuple):
 FEWER: Final = (cut_time, fewer_faults, fewer_deliveries, fewer_clients, fewer_operations, fewer_nodes)
 SIMPLER: Final = (
     less_waiting,
-    calmer_world,
+    simpler_environment,
     merged_faults,
     simpler_faults,
     at_events,
     earlier_events,
     one_key,
     rounder_times,
-    rounder_fates,
+    rounder_deliveries,
     numbered_clients,
 )
 
 STRATEGIES: Final = (
-    Strategy(FEWER, (smaller_with_luck,)),
-    Strategy(FEWER + SIMPLER, (smaller_with_luck, fixed_fates, other_luck, at_times)),
+    Strategy(FEWER, (smaller_with_other_seeds,)),
+    Strategy(FEWER + SIMPLER, (smaller_with_other_seeds, override_deliveries, other_seeds, at_times)),
 )
 """The default strategies. Removal comes first: it shortens replays, and simplified plans depend more on timing."""
 
-FRUGAL: Final = (Strategy((as_begun, *FEWER), ()), Strategy(FEWER + SIMPLER, ()))
+FRUGAL: Final = (Strategy((observed_start_times, *FEWER), ()), Strategy(FEWER + SIMPLER, ()))
 """Strategies for expensive replays. They omit the detours, which use most of the replays."""
 
 
@@ -144,7 +144,7 @@ class _Search:
         self._reproduce, self._replays_max = reproduce, replays_max
         self._severity = severity(failure.run)
         self._visited = {write_plan(failure.plan)}
-        self._harmless: set[bytes] = set()
+        self._rejected: set[bytes] = set()
 
     @property
     def is_spent(self) -> bool:
@@ -161,9 +161,11 @@ class _Search:
 
     def detour(self, strategy: Strategy) -> bool:
         """Try the detours, and return whether one led to a smaller failure. An empty plan is already minimal."""
-        return self.failure.plan.size != (0, 0) and any(self._leads_on(detour, strategy) for detour in strategy.detours)
+        return self.failure.plan.size != (0, 0) and any(
+            self._try_detour(detour, strategy) for detour in strategy.detours
+        )
 
-    def _leads_on(self, detour: Simplify, strategy: Strategy) -> bool:
+    def _try_detour(self, detour: Simplify, strategy: Strategy) -> bool:
         """Shrink from each candidate of the detour, backtracking each time, until the result is smaller."""
         begun, visited = self.failure, set(self._visited)
         budget, self._replays_max = self._replays_max, min(self._replays_max, self.replays + DETOUR_REPLAYS_MAX)
@@ -195,7 +197,7 @@ class _Search:
         failure with a minority down must not shrink to one with a majority down.
         """
         text = write_plan(candidate)
-        if text in self._visited or text in self._harmless or not self.failure.basis.allows(candidate):
+        if text in self._visited or text in self._rejected or not self.failure.basis.allows(candidate):
             return False
         self.replays += 1
         try:
@@ -203,7 +205,7 @@ class _Search:
         except UsageError:
             failure = None
         if failure is None or severity(failure.run) > self._severity:
-            self._harmless.add(text)
+            self._rejected.add(text)
         else:
             self.failure = failure
             self._visited.add(text)

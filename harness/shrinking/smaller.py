@@ -13,7 +13,7 @@ from msgspec.structs import astuple, replace
 from ...checkers.minimal import ddmin
 from ...impl.node import MS
 from ..plan import Phases, Plan
-from .edits import UNITS_NS, ended, moved, with_faults, with_operations, without_nodes
+from .edits import UNITS_NS, map_times, truncate_at, with_faults, with_operations, without_nodes
 from .failure import Failure, Proposals, greedily
 
 
@@ -33,7 +33,7 @@ def fewer_operations(failure: Failure) -> Proposals:
     yield from ddmin(failure.plan.operations, lambda operations: replace(failure.plan, operations=operations))
 
 
-def as_begun(failure: Failure) -> Proposals:
+def observed_start_times(failure: Failure) -> Proposals:
     """Schedule each operation at its observed invocation time, so that none is needed only to delay a later one."""
     planned = sorted(failure.plan.operations, key=attrgetter("at_ns"))
     began: defaultdict[object, deque[int]] = defaultdict(deque)
@@ -45,7 +45,7 @@ def as_begun(failure: Failure) -> Proposals:
             planned[at] = replace(each, at_ns=began[each.client].popleft())
         elif each.at_ns < final_ns:  # it was never invoked
             planned[at] = replace(each, at_ns=failure.plan.phases.end_ns)
-    yield ended(replace(failure.plan, operations=tuple(planned)), failure.plan.phases.end_ns)
+    yield truncate_at(replace(failure.plan, operations=tuple(planned)), failure.plan.phases.end_ns)
 
 
 def fewer_clients(failure: Failure) -> Proposals:
@@ -91,22 +91,22 @@ def _in_place_of(gone: int, stays: int) -> Callable[[int], int]:
 
 T = TypeVar("T")
 
-LUCKS: Final = 40
+SEEDS_MAX: Final = 40
 """The number of alternative seeds to try."""
 
 
-def smaller_with_luck(failure: Failure) -> Proposals:
+def smaller_with_other_seeds(failure: Failure) -> Proposals:
     """Remove a part of the plan and try other seeds."""
     smaller = list(_smaller(_longer(failure.plan)))
-    for seed in range(LUCKS):
+    for seed in range(SEEDS_MAX):
         for candidate in smaller:
             yield replace(candidate, seed=seed)
 
 
-def other_luck(failure: Failure) -> Proposals:
+def other_seeds(failure: Failure) -> Proposals:
     """Try other seeds."""
     longer = _longer(failure.plan)
-    for seed in range(LUCKS):
+    for seed in range(SEEDS_MAX):
         yield replace(longer, seed=seed)
 
 
@@ -144,7 +144,7 @@ def cut_time(failure: Failure) -> Proposals:
     """End the run in the millisecond of the failure, or else at the final phase, or else at 1/2 or 3/4 of its length."""
     end_ns, last_ns = failure.plan.phases.end_ns, max(failure.at_ns, failure.plan.phases.final_ns)
     for at_ns in map(_rounded_up(MS), (failure.at_ns + 1, last_ns + 1, end_ns // 2, end_ns * 3 // 4)):
-        if at_ns < end_ns and (yield ended(failure.plan, at_ns)):
+        if at_ns < end_ns and (yield truncate_at(failure.plan, at_ns)):
             return
 
 
@@ -156,7 +156,7 @@ def less_waiting(failure: Failure) -> Proposals:
 def rounder_times(failure: Failure) -> Proposals:
     """Round start times up to 1 s, 100 ms, 10 ms or 1 ms, without changing the phases."""
     for unit_ns in UNITS_NS:
-        if (yield replace(moved(failure.plan, _rounded_up(unit_ns)), phases=failure.plan.phases)):
+        if (yield replace(map_times(failure.plan, _rounded_up(unit_ns)), phases=failure.plan.phases)):
             return
 
 
@@ -176,7 +176,7 @@ def _squeezed(plan: Plan) -> Iterator[Plan]:
     for after_ns, before_ns in sorted(_gaps(plan), key=lambda gap: gap[0] - gap[1]):
         for by_ns in (before_ns - after_ns, (before_ns - after_ns) // 2):
             if by_ns >= MS:
-                yield moved(plan, _earlier(after_ns, by_ns))
+                yield map_times(plan, _earlier(after_ns, by_ns))
 
 
 def _rounded_up(unit_ns: int) -> Callable[[int], int]:

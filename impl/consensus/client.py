@@ -6,10 +6,10 @@ from typing import ClassVar
 
 from ..node import ClientOutbox, Context, Error, Invocation, NodeId, Reply, Request
 from .messages import Answer, Open, Opened, Read, SessionExpired, Write
-from .seeker import LeaderSeeker
+from .retrying import RetryingClient
 
 
-class StoreClient(LeaderSeeker):
+class StoreClient(RetryingClient):
     """Actions: get, put, delete, cas (argument: the expected and the new value).
 
     An operation completes `ok` with its result, or `info` if the client's session has expired. It completes `fail` only
@@ -37,7 +37,7 @@ class StoreClient(LeaderSeeker):
             return Open(self.next_id())
         return Write(self.next_id(), action, key, argument, self.since)
 
-    def was_silent(self, request: Request) -> None:
+    def on_timeout(self, request: Request) -> None:
         """Remember that a write that timed out may have been executed."""
         self.is_uncertain |= isinstance(request, Write)
 

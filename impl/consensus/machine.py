@@ -46,7 +46,7 @@ class StateMachine(ABC):
         self.forgotten_index = 0
 
     @abstractmethod
-    def understands(self, action: str, argument: Value) -> bool:
+    def is_valid(self, action: str, argument: Value) -> bool:
         """Return whether the command is valid. Only valid commands may enter the log."""
 
     @abstractmethod
@@ -80,7 +80,7 @@ class StateMachine(ABC):
             return Outcome(session.result, executed=False)
         result = self.execute(command)
         self.sessions[command.client] = LastCommand(command.msg_id, index, result)
-        self.forget_idle()
+        self.evict_sessions()
         return Outcome(result)
 
     def is_expired(self, session: LastCommand | None, command: Command) -> bool:
@@ -91,7 +91,7 @@ class StateMachine(ABC):
         """Return whether the command's serial number was already executed (§8)."""
         return command.msg_id <= session.msg_id
 
-    def forget_idle(self) -> None:
+    def evict_sessions(self) -> None:
         """Evict sessions in log order, so that all nodes agree on when each one expires (thesis, 6.3)."""
         while len(self.sessions) > self.sessions_max:
             session = self.sessions.pop(next(iter(self.sessions)))
@@ -101,7 +101,7 @@ class StateMachine(ABC):
 class KeyValueStore(StateMachine):
     """A key-value store with put, delete and compare-and-set."""
 
-    def understands(self, action: str, argument: Value) -> bool:
+    def is_valid(self, action: str, argument: Value) -> bool:
         return action in {"put", "delete"} or (action == "cas" and isinstance(argument, tuple) and len(argument) == 2)
 
     def get(self, key: Value) -> Value:

@@ -9,7 +9,7 @@ from typing import Final, TypeAlias
 
 from ..node import Error, Message, NodeId, Reply, Request, Value
 
-Told: TypeAlias = "tuple[str, Value, Value] | None"
+NoteValue: TypeAlias = "tuple[str, Value, Value] | None"
 
 EXPIRED: Final = 1001
 """The error code of `SessionExpired`. It is outside Maelstrom's range and is not definite."""
@@ -30,7 +30,7 @@ class Command(Message, frozen=True):
     since: int = 0
 
     @property
-    def told(self) -> Told:
+    def note_value(self) -> NoteValue:
         """The command as it appears in trace notes."""
         return (self.action, self.key, self.argument)
 

@@ -20,26 +20,26 @@ class Service:
         """Redirect the client to the leader (§8; thesis, 6.2)."""
         out.send(client, NotLeader(msg_id, Error.TEMPORARILY_UNAVAILABLE, "not leader", self.leader))
 
-    def understands(self, sender: NodeId, message: Write, out: Outbox) -> bool:
+    def validate(self, sender: NodeId, message: Write, out: Outbox) -> bool:
         """Return whether the request is a valid command, and send an error reply if it is not."""
-        if self.store.understands(message.action, message.argument):
+        if self.store.is_valid(message.action, message.argument):
             return True
         text = f"no command: {message.action} with {message.argument!r}"
         out.send(sender, Error(message.msg_id, Error.MALFORMED_REQUEST, text))
         return False
 
-    def execute(self, index: int, term: int, command: Command | None, out: Outbox, *, is_owed: bool) -> None:
-        """Apply a committed command (§5.3), and reply to its client if `is_owed`. None is a no-op."""
+    def execute(self, index: int, term: int, command: Command | None, out: Outbox, *, should_reply: bool) -> None:
+        """Apply a committed command (§5.3), and reply to its client if `should_reply`. None is a no-op."""
         if command is None:
             out.note("applied", index, term, None, None, None)
             return
         outcome = self.store.apply(index, command)
-        effect = (command.told, command.client, command.msg_id) if outcome.executed else (None, None, None)
+        effect = (command.note_value, command.client, command.msg_id) if outcome.executed else (None, None, None)
         out.note("applied", index, term, *effect)
-        if is_owed:
-            self.answer(index, term, command, outcome, out)
+        if should_reply:
+            self.reply(index, term, command, outcome, out)
 
-    def answer(self, index: int, term: int, command: Command, outcome: Outcome, out: Outbox) -> None:
+    def reply(self, index: int, term: int, command: Command, outcome: Outcome, out: Outbox) -> None:
         """Send the result of a command or its duplicate, or an error if the session has expired (§8)."""
         if outcome.refused:
             out.send(command.client, SessionExpired(command.msg_id, EXPIRED, "session expired"))

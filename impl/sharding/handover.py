@@ -14,7 +14,7 @@ from abc import ABC, abstractmethod
 from typing import Any
 
 from ..node import Context, Error, Message, NodeId, Outbox, Reply, Value
-from .messages import Answer, Ask, Elsewhere, Moving, Span, Take, Taken, told
+from .messages import Answer, Ask, Elsewhere, Moving, Span, Take, Taken, span_fields
 from .spans import SpanMap, first_spans
 
 
@@ -48,7 +48,7 @@ class ShardNode(ABC):
     # --- methods to override
 
     @abstractmethod
-    def answer(self, request: Ask, out: Outbox) -> Reply:
+    def serve(self, request: Ask, out: Outbox) -> Reply:
         """Return the reply to a request for a key that this node owns."""
 
     @abstractmethod
@@ -66,7 +66,7 @@ class ShardNode(ABC):
         while isinstance(change := self.context.stored.get(("shard", self.length)), Message):
             self.apply(change)
         for span in self.leaving.values():
-            out.note("moving", *told(span))
+            out.note("moving", *span_fields(span))
         self.hand_over(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
@@ -78,12 +78,12 @@ class ShardNode(ABC):
             case Taken():
                 self.on_taken(message, out)
 
-    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         self.hand_over(out)
 
     # --- the log
 
-    def keep(self, change: Message, out: Outbox) -> None:
+    def commit(self, change: Message, out: Outbox) -> None:
         """Log, sync and apply a change."""
         out.store(("shard", self.length), change)
         self.sync(out)
@@ -114,14 +114,14 @@ class ShardNode(ABC):
     def on_ask(self, client: NodeId, request: Ask, out: Outbox) -> None:
         """Serve, reject or redirect a request."""
         span = self.map.of(request.key)
-        if self.may_answer(request, span):
-            out.send(client, self.move(request, out) if request.action == "move" else self.answer(request, out))
+        if self.may_serve(request, span):
+            out.send(client, self.move(request, out) if request.action == "move" else self.serve(request, out))
         elif span in self.leaving.values():
             self.refuse(client, request, out)
         else:
             out.send(client, Elsewhere(request.msg_id, span))
 
-    def may_answer(self, request: Ask, span: Span) -> bool:
+    def may_serve(self, request: Ask, span: Span) -> bool:
         """Return whether this node owns the key in the request's epoch. A leaving key serves only duplicate writes."""
         if span in self.leaving.values():
             return self.is_done(request)
@@ -137,13 +137,13 @@ class ShardNode(ABC):
         """Start a migration. Once logged, it is never canceled."""
         match request.argument:
             case (int(last), str(to)) if last >= request.key and to in self.context.peers:
-                self.keep(request, out)
+                self.commit(request, out)
             case _:
                 return Error(request.msg_id, Error.MALFORMED_REQUEST, "a move names the last key, and one of the nodes")
         span = self.map.of(request.key)
         if span.owner == self.id:
-            return Answer(request.msg_id, told(span))
-        out.note("moving", *told(span))
+            return Answer(request.msg_id, span_fields(span))
+        out.note("moving", *span_fields(span))
         self.hand_over(out)
         return Moving(request.msg_id, span)
 
@@ -168,15 +168,15 @@ class ShardNode(ABC):
     def on_take(self, giver: NodeId, offer: Take, out: Outbox) -> None:
         """Accept a span once. Its epoch identifies a duplicate, even if the span has since moved on."""
         if self.map.of(offer.span.first).epoch < offer.span.epoch:
-            self.keep(offer, out)
+            self.commit(offer, out)
         out.send(giver, Taken(offer.msg_id))
 
     def on_taken(self, taken: Taken, out: Outbox) -> None:
         """Finish a migration that the new owner has acknowledged. Clients are redirected from now on."""
         span = self.leaving.get(taken.in_reply_to)
         if span is not None:
-            self.keep(taken, out)
-            out.note("moved", *told(span))
+            self.commit(taken, out)
+            out.note("moved", *span_fields(span))
 
     def forget(self, span: Span) -> None:
         """Delete the values of a migrated span, except for keys that have since moved back."""

@@ -62,6 +62,6 @@ class Taken(Reply, frozen=True):
     """Acknowledges that the new owner has persisted the span."""
 
 
-def told(span: Span) -> tuple[int, int, NodeId]:
+def span_fields(span: Span) -> tuple[int, int, NodeId]:
     """Return a span as it appears in trace notes and results."""
     return span.first, span.last, span.owner

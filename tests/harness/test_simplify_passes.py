@@ -12,9 +12,9 @@ from upheld.harness.plan import Delivery, Fault, Occurrence, Plan, PlannedOperat
 from upheld.harness.shrinking.edits import with_faults, without_nodes
 from upheld.harness.shrinking.failure import Failure, Simplify
 from upheld.harness.shrinking.faults import at_events, at_times, earlier_events, merged_faults, simpler_faults
-from upheld.harness.shrinking.links import fates_of, fewer_deliveries, fixed_fates, rounder_fates
+from upheld.harness.shrinking.links import fewer_deliveries, message_outcomes, override_deliveries, rounder_deliveries
 from upheld.harness.shrinking.shrink import severity, shrink
-from upheld.harness.shrinking.smaller import smaller_with_luck
+from upheld.harness.shrinking.smaller import smaller_with_other_seeds
 from upheld.harness.simulator.run import Run, run_plan
 from upheld.histories.errors import UsageError
 from upheld.histories.evidence import Evidence
@@ -165,16 +165,18 @@ def test_the_count_of_an_event_becomes_as_small_as_it_can() -> None:
 def test_a_full_trace_tells_the_fate_of_each_message() -> None:
     plan = toys.plan_of(deliveries={"n1>n2#2": Delivery(None), "n2>n1#3": Delivery(77 * MS)})
     run = run_plan(plan, toys.COUNTERS, trace="full")
-    fates = {fate.name: fate for fate in fates_of(run.evidence.trace)}
+    fates = {fate.name: fate for fate in message_outcomes(run.evidence.trace)}
     assert (fates["n1>n2#2"].delays, fates["n1>n2#2"].why) == ([], "delivery")
     assert fates["n2>n1#3"].delays == [77 * MS]
 
 
 def test_a_lost_message_takes_the_place_of_the_fault_that_lost_it() -> None:
     plan = toys.plan_of(Fault(fault="loss", at_ns=0, nodes=("n1",), rate=0.1))
-    lost = {fate.name for fate in fates_of(run_plan(plan, toys.COUNTERS, trace="full").evidence.trace) if fate.why}
+    lost = {
+        fate.name for fate in message_outcomes(run_plan(plan, toys.COUNTERS, trace="full").evidence.trace) if fate.why
+    }
     assert lost
-    fixed = followed(fixed_fates, really_failed(plan), always)[0]
+    fixed = followed(override_deliveries, really_failed(plan), always)[0]
     assert {name for name, fate in fixed.deliveries.items() if fate.delay_ns is None} == lost
     assert fixed.size == (0, 1 + len(fixed.deliveries))
 
@@ -183,8 +185,8 @@ def test_a_failure_that_needs_one_lost_message_shrinks_to_that() -> None:
     def reproduce(plan: Plan) -> Failure | None:
         failure = really_failed(plan)
         full = run_plan(plan, toys.COUNTERS, trace="full").evidence.trace
-        lost = any(fate.name == "n1>n2#4" and fate.why for fate in fates_of(full))
-        heard = any(fate.name == "n1>n2#3" and fate.delays for fate in fates_of(full))
+        lost = any(fate.name == "n1>n2#4" and fate.why for fate in message_outcomes(full))
+        heard = any(fate.name == "n1>n2#3" and fate.delays for fate in message_outcomes(full))
         return failure if lost and heard else None
 
     seeds = (toys.plan_of(Fault(fault="loss", at_ns=0, rate=0.3), seed=seed) for seed in range(100))
@@ -197,7 +199,7 @@ def test_fates_that_do_not_matter_are_left_out_and_times_become_round() -> None:
     failure = failed(toys.plan_of(deliveries=deliveries))
     kept = followed(fewer_deliveries, failure, lambda plan: "n1>n2#7" in plan.deliveries)[-1]
     assert list(kept.deliveries) == ["n1>n2#7"]
-    rounder = followed(rounder_fates, failed(kept), lambda plan: plan.deliveries["n1>n2#7"].delay_ns != SECOND)
+    rounder = followed(rounder_deliveries, failed(kept), lambda plan: plan.deliveries["n1>n2#7"].delay_ns != SECOND)
     assert rounder[-1].deliveries == {"n1>n2#7": Delivery(100 * MS)}
 
 
@@ -206,7 +208,7 @@ def test_fates_that_do_not_matter_are_left_out_and_times_become_round() -> None:
 
 def test_other_dice_are_given_more_time() -> None:
     plan = toys.plan_of(Fault(fault="crash", at_ns=0, nodes=("n1",)))
-    smaller = followed(smaller_with_luck, failed(plan), lambda plan: not plan.faults and plan.seed == 3)
+    smaller = followed(smaller_with_other_seeds, failed(plan), lambda plan: not plan.faults and plan.seed == 3)
     assert smaller
     assert smaller[0].phases.heal_ns > plan.phases.end_ns
 

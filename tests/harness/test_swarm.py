@@ -96,7 +96,9 @@ def test_without_an_operator_nobody_joins_or_leaves() -> None:
 def test_whoever_goes_for_ever_is_one_of_a_minority_and_nobody_reads_from_it_in_the_end(
     seed: int, crashed_max: Any
 ) -> None:
-    system = within(faults=frozenset({"crash", "rot", *NEED_AN_OPERATOR}), crashed_max=crashed_max, forsaken=True)
+    system = within(
+        faults=frozenset({"crash", "rot", *NEED_AN_OPERATOR}), crashed_max=crashed_max, permanent_crashes=True
+    )
     plan = plan_of(seed, system)
     check_plan(plan, system)
     lost = {
@@ -148,7 +150,7 @@ class AlsoAfterTheHeal(toys.Adding):  # type: ignore[misc, name-defined]  # toys
 def after_the_heal(seed: int, **changes: Any) -> tuple[list[str], Plan]:
     """Where clients turn to after the heal, before the final reads, in a cluster that may forsake nodes."""
     variant = replace(CLUB.variants["reference"], workloads={"adding": AlsoAfterTheHeal()})
-    budget = Budget(faults=frozenset({"crash"}), forsaken=True)
+    budget = Budget(faults=frozenset({"crash"}), permanent_crashes=True)
     plan = plan_of(seed, replace(CLUB, variants={"reference": variant}, budget=budget, **changes), nodes=5)
     return [operation.node for operation in plan.operations if operation.at_ns == plan.phases.heal_ns], plan
 
@@ -170,7 +172,7 @@ def test_after_the_heal_clients_that_are_pinned_to_the_dead_do_nothing_more() ->
 
 
 def test_nodes_are_forsaken_only_where_the_budget_says_so() -> None:
-    may, may_not = (within(faults=frozenset({"crash"}), forsaken=forsaken) for forsaken in (True, False))
+    may, may_not = (within(faults=frozenset({"crash"}), permanent_crashes=allowed) for allowed in (True, False))
     assert any(plan_of(seed, may).forsaken for seed in range(10))
     assert not any(plan_of(seed, may_not).forsaken for seed in range(10))
     assert not any(plan_of(seed, may, profile="calm").forsaken for seed in range(10))
@@ -261,3 +263,9 @@ def test_a_run_of_five_nodes_is_short() -> None:
     assert run.ended_ns <= 8 * SECOND
     assert run.messages < 50_000
     assert run.evidence.history.columns.time[-1] > 100 * MS
+
+
+def test_the_old_name_of_permanent_crashes_still_works() -> None:
+    old: Any = Budget
+    assert old(forsaken=True) == Budget(permanent_crashes=True)
+    assert old(permanent_crashes=True).forsaken

@@ -15,9 +15,9 @@ from typing import Any, Final
 
 from ...node import SECOND, Context, Invocation, Message, NodeId, Outcome, Reply, Request, Value
 from ...sequential import SequentialClient, SequentialNode
-from .notes import show
+from .notes import note_balances
 
-FOR_EVER: Final = 3600 * SECOND
+FOREVER_NS: Final = 3600 * SECOND
 
 
 class GetAccounts(Request, frozen=True):
@@ -49,7 +49,7 @@ class BankNode(SequentialNode):
         self.accounts: dict[str, int] = dict(context.settings["accounts"])
 
     async def start(self) -> None:
-        show(self.accounts, self.out)
+        note_balances(self.accounts, self.out)
 
     async def handle(self, sender: NodeId, message: Message) -> None:
         match message:
@@ -57,7 +57,7 @@ class BankNode(SequentialNode):
                 self.out.send(sender, Accounts(message.msg_id, dict(self.accounts)))
             case Add():
                 self.accounts[message.account] = self.accounts.get(message.account, 0) + message.amount
-                show(self.accounts, self.out)
+                note_balances(self.accounts, self.out)
                 self.out.send(sender, Done(message.msg_id))
 
 
@@ -113,4 +113,4 @@ class BankingSystem(SequentialClient):
         return found.accounts
 
     async def access(self, node: NodeId, request: Request) -> Reply:
-        return await self.call(node, request, timeout_ns=FOR_EVER)
+        return await self.call(node, request, timeout_ns=FOREVER_NS)

@@ -13,7 +13,7 @@ from ...node import Context, Outbox
 from .reference import Ledger, ReplicatedBank
 
 
-class HastyLedger(Ledger):
+class CreditFirstLedger(Ledger):
     """Credits the target before checking the source's funds."""
 
     def transfer(self, source: str, target: str, amount: int) -> bool:
@@ -27,10 +27,10 @@ class HastyLedger(Ledger):
 class CreditsFirst(ReplicatedBank):
     """Creates money: the recipient of a rejected transfer keeps the credit."""
 
-    machine: ClassVar[type[StateMachine]] = HastyLedger
+    machine: ClassVar[type[StateMachine]] = CreditFirstLedger
 
 
-class GenerousLedger(Ledger):
+class UncheckedLedger(Ledger):
     """Never checks funds."""
 
     def has_funds(self, account: str, amount: int) -> bool:  # noqa: ARG002  # the deliberate bug
@@ -40,10 +40,10 @@ class GenerousLedger(Ledger):
 class NoFundsCheck(ReplicatedBank):
     """Allows transfers that overdraw an account."""
 
-    machine: ClassVar[type[StateMachine]] = GenerousLedger
+    machine: ClassVar[type[StateMachine]] = UncheckedLedger
 
 
-class SlowLedger(Ledger):
+class DeferredCreditLedger(Ledger):
     """Defers the credit of each transfer until the next transfer."""
 
     def __init__(self, sessions_max: int) -> None:
@@ -60,7 +60,7 @@ class SlowLedger(Ledger):
 class AppliesInTwoSteps(ReplicatedBank):
     """Exposes a debit without its credit until the next transfer."""
 
-    machine: ClassVar[type[StateMachine]] = SlowLedger
+    machine: ClassVar[type[StateMachine]] = DeferredCreditLedger
 
 
 class ForgetsDecision(ReplicatedBank):
@@ -68,10 +68,10 @@ class ForgetsDecision(ReplicatedBank):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.believed = self.log.last_index
+        self.assumed_applied = self.log.last_index
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
-        if index > self.believed:
+        if index > self.assumed_applied:
             super().apply(index, entry, out)
 
 
@@ -82,8 +82,8 @@ class ReadsAnyReplica(ReadsLocalState, ReplicatedBank):
 class CommitsWithoutQuorum(ReplicatedBank):
     """Treats a single node as a quorum."""
 
-    def go_by(self, configuration: MembersFrom) -> None:
-        super().go_by(configuration)
+    def use_configuration(self, configuration: MembersFrom) -> None:
+        super().use_configuration(configuration)
         self.majority = 1
 
 

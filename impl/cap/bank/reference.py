@@ -10,13 +10,13 @@ from ...consensus.messages import Command, StoreImage
 from ...consensus.raft.messages import Entry, Snapshot
 from ...consensus.raft.reference import Raft
 from ...node import Context, Outbox, Value
-from .notes import show
+from .notes import note_balances
 
 
 class Ledger(StateMachine):
     """Balances by account. A transfer returns whether funds were sufficient. A self-transfer changes nothing."""
 
-    def understands(self, action: str, argument: Value) -> bool:
+    def is_valid(self, action: str, argument: Value) -> bool:
         """Accept only transfers of a positive integer amount between existing accounts."""
         match argument:
             case {"from": source, "to": target, "amount": amount}:
@@ -70,16 +70,16 @@ class ReplicatedBank(Raft):
 
     def on_start(self, out: Outbox) -> None:
         super().on_start(out)
-        show(self.store.data, out)
+        note_balances(self.store.data, out)
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
         super().apply(index, entry, out)
         if entry.command is not None:
-            show(self.store.data, out)
+            note_balances(self.store.data, out)
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
         super().install(snapshot, out)
-        show(self.store.data, out)
+        note_balances(self.store.data, out)
 
 
 class BankClient(StoreClient):

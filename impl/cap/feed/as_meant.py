@@ -10,7 +10,7 @@ from ...sequential import Lock
 from . import as_written
 from .messages import Post
 
-FOR_EVER = 3600 * SECOND
+FOREVER_NS = 3600 * SECOND
 
 
 class LockNode(Request, frozen=True):
@@ -59,4 +59,4 @@ class SocialMediaSystem(as_written.SocialMediaSystem):
     async def append(self, node: NodeId, post: Post) -> None:
         """Lock, append and unlock, each in a separate message."""
         for statement in (LockNode(0), Append(0, post), UnlockNode(0)):
-            await self.call(node, statement, timeout_ns=FOR_EVER)
+            await self.call(node, statement, timeout_ns=FOREVER_NS)

@@ -68,7 +68,7 @@ class FeedClient:
         self.attempts += 1
         out.set_timer("silence", self.retry_ns)
 
-    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one timer
         """Retry, or complete a read from the cache if all nodes have been tried."""
         if self.request is None:
             return

@@ -14,20 +14,20 @@ class WaitsForMajority(FeedNode):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.open: list[tuple[NodeId, int, int]] = []
-        self.told: dict[NodeId, int] = {}
+        self.peer_counts: dict[NodeId, int] = {}
 
     def acknowledge(self, client: NodeId, request: AddPost, out: Outbox) -> None:
         self.open.append((client, request.msg_id, self.counts.get(self.context.id, 0)))
-        self.answer(out)
+        self.acknowledge_replicated(out)
 
     def on_summary(self, sender: NodeId, counts: Counts, out: Outbox) -> None:
-        self.told[sender] = dict(counts).get(self.context.id, 0)
+        self.peer_counts[sender] = dict(counts).get(self.context.id, 0)
         super().on_summary(sender, counts, out)
-        self.answer(out)
+        self.acknowledge_replicated(out)
 
-    def answer(self, out: Outbox) -> None:
+    def acknowledge_replicated(self, out: Outbox) -> None:
         for client, msg_id, number in list(self.open):
-            if 2 * (1 + sum(count >= number for count in self.told.values())) > len(self.context.peers):
+            if 2 * (1 + sum(count >= number for count in self.peer_counts.values())) > len(self.context.peers):
                 self.open.remove((client, msg_id, number))
                 out.send(client, Added(msg_id))
 
@@ -42,7 +42,7 @@ class NoAntiEntropy(FeedNode):
 class AcknowledgesBeforeSync(FeedNode):
     """Acknowledges posts immediately, but syncs them only at the next anti-entropy round."""
 
-    def secure(self, out: Outbox) -> None:
+    def sync(self, out: Outbox) -> None:
         """Do nothing."""
 
     def repair(self, out: Outbox) -> None:

@@ -49,7 +49,7 @@ class FeedNode:
             case News():
                 self.on_news(sender, message.entries, out)
 
-    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
@@ -59,8 +59,8 @@ class FeedNode:
         """Persist a new post locally and acknowledge it. Duplicates are only acknowledged."""
         post = request.post
         if post.id not in self.feeds.get(post.user, {}):
-            self.keep(Entry(post, self.context.id, self.counts.get(self.context.id, 0) + 1), out)
-            self.secure(out)
+            self.append(Entry(post, self.context.id, self.counts.get(self.context.id, 0) + 1), out)
+            self.sync(out)
         self.acknowledge(client, request, out)
 
     def acknowledge(self, client: NodeId, request: AddPost, out: Outbox) -> None:
@@ -73,12 +73,12 @@ class FeedNode:
 
     # --- the log
 
-    def keep(self, entry: Entry, out: Outbox) -> None:
+    def append(self, entry: Entry, out: Outbox) -> None:
         """Append an entry to the log. The caller must sync before the entry becomes visible."""
         out.store(("log", len(self.log)), entry)
         self.add(entry)
 
-    def secure(self, out: Outbox) -> None:
+    def sync(self, out: Outbox) -> None:
         out.sync()
 
     def add(self, entry: Entry) -> None:
@@ -110,8 +110,8 @@ class FeedNode:
         before = len(self.log)
         for entry in entries:
             if entry.number == self.counts.get(entry.node, 0) + 1:
-                self.keep(entry, out)
+                self.append(entry, out)
         if len(self.log) > before:
-            self.secure(out)
+            self.sync(out)
         if len(self.log) - before >= self.batch_max:
             self.ask(sender, out)

@@ -44,13 +44,13 @@ class Acceptor(Generic[V]):
             out.erase(key)
         for slot in sorted(self.accepted):
             self.note_acceptance(self.accepted[slot], out)
-        if self.promised > NO_BALLOT or self.accepted or self.forgotten:
+        if self.promised > NO_BALLOT or self.accepted or self.snapshot_slot:
             number, node = self.promised
-            last = max(self.accepted, default=self.forgotten)
-            out.note("restored", number, node or None, last, self.forgotten)
+            last = max(self.accepted, default=self.snapshot_slot)
+            out.note("restored", number, node or None, last, self.snapshot_slot)
 
     @property
-    def forgotten(self) -> int:
+    def snapshot_slot(self) -> int:
         """The last slot covered by a snapshot. Acceptances up to it have been discarded."""
         return 0
 
@@ -71,13 +71,13 @@ class Acceptor(Generic[V]):
     def raise_promise(self, ballot: Ballot, out: Outbox) -> None:
         """Reject lower ballots from now on (§2.2)."""
         self.promised = ballot
-        self.hear_of(ballot)
+        self.observe_ballot(ballot)
         self.persist_promise(out)
 
     def persist_promise(self, out: Outbox) -> None:
-        out.store((PROMISED, self.turn(PROMISED)), self.promised)
+        out.store((PROMISED, self.next_key(PROMISED)), self.promised)
 
-    def hear_of(self, ballot: Ballot) -> None:
+    def observe_ballot(self, ballot: Ballot) -> None:
         """Track the highest ballot number seen (§2.4)."""
         self.highest = max(self.highest, ballot[0])
 
@@ -97,7 +97,7 @@ class Acceptor(Generic[V]):
 
     def accept(self, votes: Iterable[V], out: Outbox) -> None:
         """Make acceptances durable before the reply (§2.5). Proposals that are already accepted are skipped."""
-        new = [vote for vote in votes if self.is_news(vote)]
+        new = [vote for vote in votes if self.is_new(vote)]
         if not new:
             return
         if new[0].ballot > self.promised:
@@ -109,18 +109,18 @@ class Acceptor(Generic[V]):
         for vote in new:
             self.note_acceptance(vote, out)
 
-    def is_news(self, vote: V) -> bool:
+    def is_new(self, vote: V) -> bool:
         """Return whether the proposal is neither accepted already nor covered by a snapshot."""
-        if vote.slot <= self.forgotten:
+        if vote.slot <= self.snapshot_slot:
             return False
         known = self.accepted.get(vote.slot)
         return known is None or known.ballot != vote.ballot
 
     def persist_acceptance(self, vote: V, out: Outbox) -> None:
-        out.store((ACCEPTED, 2 * vote.slot + self.turn((ACCEPTED, vote.slot))), vote)
+        out.store((ACCEPTED, 2 * vote.slot + self.next_key((ACCEPTED, vote.slot))), vote)
 
     def note_acceptance(self, vote: V, out: Outbox) -> None:
-        out.note("accepted", vote.slot, vote.ballot, vote.told)
+        out.note("accepted", vote.slot, vote.ballot, vote.note_value)
 
     def forget_acceptance(self, slot: int, out: Outbox) -> None:
         """Discard the acceptance of a slot that a snapshot now covers."""
@@ -131,7 +131,7 @@ class Acceptor(Generic[V]):
 
     # --- the disk
 
-    def turn(self, place: Key) -> int:
+    def next_key(self, place: Key) -> int:
         """Return which of a record's two keys to write next, alternating between 0 and 1."""
         turn = 1 - self.written.get(place, 1)
         self.written[place] = turn
@@ -151,7 +151,7 @@ class Acceptor(Generic[V]):
         for key, vote in stored.items():
             if key[0] != ACCEPTED:
                 continue
-            if vote.slot <= self.forgotten:
+            if vote.slot <= self.snapshot_slot:
                 self.leftovers.append(key)
             elif self.is_higher(vote):
                 self.accepted[vote.slot] = vote

@@ -36,7 +36,7 @@ class PaxosClient:
         out.send(self.target, self.request)
         out.set_timer("silence", self.retry_ns)
 
-    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one timer
         """Try the next node after a timeout."""
         if self.request is not None:
             self.target = self.nodes[(self.nodes.index(self.target) + 1) % len(self.nodes)]

@@ -32,7 +32,7 @@ class Decider(Candidate, ABC):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.applied = self.forgotten
+        self.applied = self.snapshot_slot
         self.chosen: dict[int, Entry] = {}
         self.log: dict[int, Entry] = {}
         self.open: dict[int, dict[NodeId, None]] = {}
@@ -48,7 +48,7 @@ class Decider(Candidate, ABC):
             Fetch: self.on_fetch,
             Chosen: self.on_chosen,
         }
-        self.timers |= {"heartbeat": self.on_heartbeat, "fetch": self.on_silence}
+        self.timers |= {"heartbeat": self.on_heartbeat, "fetch": self.on_fetch_timeout}
 
     @property
     def next_slot_to_learn(self) -> int:
@@ -63,7 +63,7 @@ class Decider(Candidate, ABC):
 
     def take_over(self, out: Outbox) -> None:
         """Re-propose every command that may have been chosen, and fill the gaps with no-ops (§3)."""
-        found = self.binding()
+        found = self.highest_accepted()
         self.barrier = max([self.applied, *found])
         self.next_slot = self.barrier + 1
         self.round, self.rounds = 0, dict.fromkeys(self.others, 0)
@@ -99,7 +99,7 @@ class Decider(Candidate, ABC):
         """Run phase 2a for consecutive slots from `first`, accepting them locally first (§3)."""
         entries = tuple(Entry(slot, self.current, command) for slot, command in enumerate(commands, first))
         for entry in entries:
-            out.note("proposed", entry.told)
+            out.note("proposed", entry.note_value)
         self.accept(entries, out)
         for entry in entries:
             self.open[entry.slot] = {self.id: None}
@@ -130,11 +130,11 @@ class Decider(Candidate, ABC):
         if not self.may_accept(message.ballot):
             out.send(sender, Refused(message.ballot, self.promised))
             return
-        self.give_way_to(message.ballot, out)
+        self.yield_to(message.ballot, out)
         self.leader = sender
-        self.await_leader(out)
+        self.reset_election_timer(out)
         self.accept(message.entries, out)
-        slots = tuple(entry.slot for entry in message.entries if entry.slot > self.forgotten)
+        slots = tuple(entry.slot for entry in message.entries if entry.slot > self.snapshot_slot)
         out.send(sender, AcceptedAll(message.ballot, slots, message.round))
         if len(slots) < len(message.entries):
             self.on_fetch(sender, Fetch(message.entries[0].slot), out)
@@ -172,14 +172,14 @@ class Decider(Candidate, ABC):
 
     def decide(self, entry: Entry, out: Outbox) -> None:
         self.chosen[entry.slot] = entry
-        out.note("decided", entry.slot, entry.told)
+        out.note("decided", entry.slot, entry.note_value)
 
     def apply_ready(self, out: Outbox) -> None:
         """Apply decided slots up to the first gap (§3)."""
         while (entry := self.next_ready()) is not None:
             self.applied = entry.slot
             self.log[entry.slot] = self.chosen.pop(entry.slot)
-            self.regain_patience()
+            self.decrease_backoff()
             self.apply(entry, out)
 
     def next_ready(self) -> Entry | None:
@@ -207,14 +207,14 @@ class Decider(Candidate, ABC):
             out.send(node, Fetch(self.applied + 1))
             out.set_timer("fetch", self.heartbeat_ns)
 
-    def on_silence(self, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+    def on_fetch_timeout(self, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Allow another fetch, because the request or its reply may have been lost (§2.1)."""
         self.is_fetching = False
 
     def on_fetch(self, sender: NodeId, message: Fetch, out: Outbox) -> None:
         """Send decided entries to a learner (§2.3)."""
-        snapshot = self.snapshot if message.first <= self.forgotten else None
-        first = max(message.first, self.forgotten + 1)
+        snapshot = self.snapshot if message.first <= self.snapshot_slot else None
+        first = max(message.first, self.snapshot_slot + 1)
         last = min(self.applied, first + self.batch_max - 1)
         entries = tuple(entry for slot, entry in self.log.items() if first <= slot <= last)
         out.send(sender, Chosen(entries, snapshot, self.applied))

@@ -30,7 +30,7 @@ class Candidate(Acceptor[Entry], ABC):
         self.timeout_ns: int = settings["election_min_ns"]
         self.timeout_spread: int = settings["election_max_ns"] - self.timeout_ns + 1
         self.heartbeat_ns: int = settings["heartbeat_ns"]
-        self.patience_ns = self.timeout_ns
+        self.backoff_ns = self.timeout_ns
         self.role = FOLLOWER
         self.leader: NodeId | None = None
         self.current: Ballot = NO_BALLOT
@@ -63,7 +63,7 @@ class Candidate(Acceptor[Entry], ABC):
     def on_start(self, out: Outbox) -> None:
         """Start as a follower."""
         super().on_start(out)
-        self.await_leader(out)
+        self.reset_election_timer(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         self.handlers[type(message)](sender, message, out)
@@ -73,17 +73,17 @@ class Candidate(Acceptor[Entry], ABC):
 
     # --- candidates
 
-    def await_leader(self, out: Outbox) -> None:
+    def reset_election_timer(self, out: Outbox) -> None:
         """Restart the randomized election timer (§2.4)."""
-        out.set_timer("election", self.patience_ns + self.rng.below(self.timeout_spread))
+        out.set_timer("election", self.backoff_ns + self.rng.below(self.timeout_spread))
 
-    def lose_patience(self) -> None:
+    def increase_backoff(self) -> None:
         """Double the election timeout, up to eight times its minimum (Paxos Made Moderately Complex, §3)."""
-        self.patience_ns = min(2 * self.patience_ns, 8 * self.timeout_ns)
+        self.backoff_ns = min(2 * self.backoff_ns, 8 * self.timeout_ns)
 
-    def regain_patience(self) -> None:
+    def decrease_backoff(self) -> None:
         """Shorten the election timeout slightly after a decision (Paxos Made Moderately Complex, §3)."""
-        self.patience_ns = max(self.timeout_ns, self.patience_ns - self.timeout_ns // 16)
+        self.backoff_ns = max(self.timeout_ns, self.backoff_ns - self.timeout_ns // 16)
 
     def begin_ballot(self, out: Outbox) -> None:
         """Run phase 1a with a new ballot, promising it locally first (§3)."""
@@ -91,8 +91,8 @@ class Candidate(Acceptor[Entry], ABC):
         self.promise(self.current, out)
         self.role, self.leader = CANDIDATE, None
         self.promises = {self.id: self.accepted_from(self.next_slot_to_learn)}
-        self.lose_patience()
-        self.await_leader(out)
+        self.increase_backoff()
+        self.reset_election_timer(out)
         self.ask_for_promises(out)
         self.count_promises(out)
 
@@ -111,11 +111,11 @@ class Candidate(Acceptor[Entry], ABC):
         if not self.may_promise(message.ballot):
             out.send(sender, Refused(message.ballot, self.promised))
             return
-        self.give_way_to(message.ballot, out)
+        self.yield_to(message.ballot, out)
         self.promise(message.ballot, out)
         self.leader = None
-        self.await_leader(out)
-        snapshot = self.snapshot if message.first <= self.forgotten else None
+        self.reset_election_timer(out)
+        snapshot = self.snapshot if message.first <= self.snapshot_slot else None
         out.send(sender, PromiseAll(message.ballot, self.accepted_from(message.first), snapshot))
 
     def accepted_from(self, first: int) -> tuple[Entry, ...]:
@@ -141,28 +141,28 @@ class Candidate(Acceptor[Entry], ABC):
             out.note("leads", self.current[0])
             self.take_over(out)
 
-    def binding(self) -> dict[int, Entry]:
+    def highest_accepted(self) -> dict[int, Entry]:
         """Return the highest-ballot entry that the promises report for each slot (P2c, B3)."""
         found: dict[int, Entry] = {}
         for entries in self.promises.values():
             for entry in entries:
                 known = found.get(entry.slot)
-                if known is None or self.is_more_binding(entry, known):
+                if known is None or self.has_higher_ballot(entry, known):
                     found[entry.slot] = entry
         return found
 
-    def is_more_binding(self, entry: Entry, than: Entry) -> bool:
+    def has_higher_ballot(self, entry: Entry, than: Entry) -> bool:
         return entry.ballot > than.ballot
 
     # --- preempted ballots
 
     def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Abandon the ballot if an acceptor has promised a higher one (§2.2)."""
-        self.hear_of(message.promised)
+        self.observe_ballot(message.promised)
         if self.role != FOLLOWER and message.ballot == self.current:
             self.step_down(out)
 
-    def give_way_to(self, ballot: Ballot, out: Outbox) -> None:
+    def yield_to(self, ballot: Ballot, out: Outbox) -> None:
         """Step down if `ballot` is higher than this node's (§2.2)."""
         if self.role != FOLLOWER and ballot > self.current:
             self.step_down(out)
@@ -170,4 +170,4 @@ class Candidate(Acceptor[Entry], ABC):
     def step_down(self, out: Outbox) -> None:
         """Become a follower, and restart the election timer (§2.4)."""
         self.role, self.leader = FOLLOWER, None
-        self.await_leader(out)
+        self.reset_election_timer(out)

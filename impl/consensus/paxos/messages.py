@@ -27,7 +27,7 @@ class Vote(Message, frozen=True):
     ballot: Ballot
 
     @property
-    def told(self) -> Value:
+    def note_value(self) -> Value:
         """The value as it appears in trace notes."""
         raise NotImplementedError
 
@@ -38,7 +38,7 @@ class Proposal(Vote, frozen=True):
     value: Value
 
     @property
-    def told(self) -> Value:
+    def note_value(self) -> Value:
         return self.value
 
 

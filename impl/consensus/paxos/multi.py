@@ -60,7 +60,7 @@ class MultiPaxos(Service, Decider):
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
         """Propose a command if this node is the leader. The reply is sent once it is applied (§3)."""
-        if not self.understands(sender, message, out):
+        if not self.validate(sender, message, out):
             return
         if self.role != LEADER or len(self.commands) >= self.waiting_max:
             self.refuse(sender, message.msg_id, out)
@@ -69,9 +69,9 @@ class MultiPaxos(Service, Decider):
 
     def apply(self, entry: Entry, out: Outbox) -> None:
         """Execute a decided command. The leader that proposed it replies to the client (§3)."""
-        is_owed = self.role == LEADER and entry.ballot == self.current
-        self.execute(entry.slot, NO_TERM, entry.command, out, is_owed=is_owed)
-        if self.applied - self.forgotten >= self.snapshot_every:
+        should_reply = self.role == LEADER and entry.ballot == self.current
+        self.execute(entry.slot, NO_TERM, entry.command, out, should_reply=should_reply)
+        if self.applied - self.snapshot_slot >= self.snapshot_every:
             self.compact(Snapshot(self.applied, self.store.image()), "compacted", out)
         if self.reads:
             self.serve_reads(out)
@@ -119,7 +119,7 @@ class MultiPaxos(Service, Decider):
     # --- snapshots
 
     @property
-    def forgotten(self) -> int:
+    def snapshot_slot(self) -> int:
         return 0 if self.snapshot is None else self.snapshot.slot
 
     def restore_acceptances(self, stored: Mapping[Key, Any]) -> None:
@@ -132,7 +132,7 @@ class MultiPaxos(Service, Decider):
 
     def compact(self, snapshot: Snapshot, note: str, out: Outbox) -> None:
         """Write a snapshot, then erase the slots it covers. In this order one sync suffices (Paxos Made Live, §5.5)."""
-        out.store((SNAPSHOT, self.turn(SNAPSHOT)), snapshot)
+        out.store((SNAPSHOT, self.next_key(SNAPSHOT)), snapshot)
         self.snapshot = snapshot
         for slot in [slot for slot in sorted(self.accepted) if slot <= snapshot.slot]:
             self.forget_acceptance(slot, out)

@@ -17,7 +17,7 @@ class Entry(Vote, frozen=True):
     command: Command | None
 
     @property
-    def told(self) -> Value:
+    def note_value(self) -> Value:
         """The command as it appears in trace notes. The client and request ID make it unique."""
         command = self.command
         if command is None:

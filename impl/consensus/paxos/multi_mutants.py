@@ -30,7 +30,7 @@ class IgnoresAcceptedValue(MultiPaxos):
 class SmallestAcceptedValue(MultiPaxos):
     """Violates P2c: a new leader picks the accepted command with the lowest ballot in each slot."""
 
-    def is_more_binding(self, entry: Entry, than: Entry) -> bool:
+    def has_higher_ballot(self, entry: Entry, than: Entry) -> bool:
         return entry.ballot < than.ballot
 
 
@@ -84,7 +84,7 @@ class LeaderReadsWithoutQuorum(MultiPaxos):
         return self.round + 1
 
 
-class ForgetfulStore(KeyValueStore):
+class NoDeduplicationStore(KeyValueStore):
     """A store that does not detect duplicate commands."""
 
     def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the deliberate bug
@@ -94,7 +94,7 @@ class ForgetfulStore(KeyValueStore):
 class NoDuplicateDetection(MultiPaxos):
     """Violates §3: a retried command that is decided twice is executed twice."""
 
-    machine: ClassVar[type[KeyValueStore]] = ForgetfulStore
+    machine: ClassVar[type[KeyValueStore]] = NoDeduplicationStore
 
 
 class AnswersBeforeDecided(MultiPaxos):
@@ -104,7 +104,7 @@ class AnswersBeforeDecided(MultiPaxos):
         super().offer(command, out)
         expects = command.argument[0] if isinstance(command.argument, tuple) else None
         result = self.store.get(command.key) == expects if command.action == "cas" else None
-        self.answer(self.next_slot - 1, NO_TERM, command, Outcome(result), out)
+        self.reply(self.next_slot - 1, NO_TERM, command, Outcome(result), out)
 
 
 MUTANTS = mutants_in(globals(), MultiPaxos)

@@ -40,7 +40,7 @@ class ProposesNull(Paxos):
 class SmallestAcceptedValue(Paxos):
     """Violates P2c: a proposer picks the accepted value with the lowest ballot."""
 
-    def binding(self, found: list[Proposal]) -> Proposal:
+    def highest_accepted(self, found: list[Proposal]) -> Proposal:
         return min(found, key=lambda accepted: accepted.ballot)
 
 
@@ -90,8 +90,8 @@ class AnswersBeforeDecided(Paxos):
 class NoRetransmission(Paxos):
     """Violates §2.1: requests are sent only once, so a lost message blocks the proposer forever."""
 
-    def ask(self, out: Outbox) -> None:
-        super().ask(out)
+    def send_requests(self, out: Outbox) -> None:
+        super().send_requests(out)
         out.cancel_timer("retransmit")
 
 

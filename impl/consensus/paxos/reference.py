@@ -45,7 +45,7 @@ class Paxos(Acceptor[Proposal]):
         self.backs_off: bool = settings.get("back_off", True)
         self.back_off_ns: int = settings["back_off_ns"]
         self.back_off_max_ns: int = settings["back_off_max_ns"]
-        self.patience_ns = self.back_off_ns
+        self.back_off_range_ns = self.back_off_ns
         self.own: Proposal | None = None
         self.decided: Proposal | None = None
         self.waiting: dict[NodeId, int] = {}
@@ -65,7 +65,7 @@ class Paxos(Acceptor[Proposal]):
             Decided: self.on_decided,
         }
         self.timers: dict[str, Callable[[Outbox], None]] = {
-            "retransmit": self.ask,
+            "retransmit": self.send_requests,
             "back-off": self.begin_ballot,
         }
 
@@ -102,10 +102,10 @@ class Paxos(Acceptor[Proposal]):
         self.promise(self.current, out)
         self.phase = PREPARING
         self.promises = {self.id: self.accepted.get(DECREE)}
-        self.ask(out)
+        self.send_requests(out)
         self.count_promises(out)
 
-    def ask(self, out: Outbox) -> None:
+    def send_requests(self, out: Outbox) -> None:
         """Send the current phase's request to the acceptors that have not replied, until the ballot ends (§2.1)."""
         if self.phase == IDLE:
             return
@@ -125,7 +125,7 @@ class Paxos(Acceptor[Proposal]):
         elif self.may_promise(message.ballot):
             self.promise(message.ballot, out)
             out.send(sender, Promise(message.ballot, self.accepted.get(DECREE)))
-            self.give_way_to(message.ballot, out)
+            self.yield_to(message.ballot, out)
         else:
             out.send(sender, Refused(message.ballot, self.promised))
 
@@ -151,18 +151,18 @@ class Paxos(Acceptor[Proposal]):
         self.proposal = Proposal(DECREE, self.current, self.value_to_propose())
         self.acceptances = {self.id: None}
         self.accept((self.proposal,), out)
-        self.ask(out)
+        self.send_requests(out)
         self.count_acceptances(out)
 
     def value_to_propose(self) -> Value:
         """Return the highest-ballot value that the promises report, or this node's value if there is none (P2c, B3)."""
         found = [accepted for accepted in self.promises.values() if accepted is not None]
         if found:
-            return self.binding(found).value
+            return self.highest_accepted(found).value
         assert self.own is not None
         return self.own.value
 
-    def binding(self, found: list[Proposal]) -> Proposal:
+    def highest_accepted(self, found: list[Proposal]) -> Proposal:
         return max(found, key=lambda accepted: accepted.ballot)
 
     def on_accept(self, sender: NodeId, message: Accept, out: Outbox) -> None:
@@ -173,7 +173,7 @@ class Paxos(Acceptor[Proposal]):
         elif self.may_accept(ballot):
             self.accept((message.proposal,), out)
             out.send(sender, Accepted(ballot))
-            self.give_way_to(ballot, out)
+            self.yield_to(ballot, out)
         else:
             out.send(sender, Refused(ballot, self.promised))
 
@@ -198,11 +198,11 @@ class Paxos(Acceptor[Proposal]):
 
     def on_refused(self, sender: NodeId, message: Refused, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Abandon the ballot if an acceptor has promised a higher one (§2.2)."""
-        self.hear_of(message.promised)
+        self.observe_ballot(message.promised)
         if self.phase != IDLE and self.is_current(message.ballot):
             self.abandon(out)
 
-    def give_way_to(self, ballot: Ballot, out: Outbox) -> None:
+    def yield_to(self, ballot: Ballot, out: Outbox) -> None:
         """Abandon the current ballot for a higher one (§2.2), or restart the backoff if already waiting (§2.4)."""
         if self.own is None or ballot <= self.current:
             return
@@ -219,10 +219,10 @@ class Paxos(Acceptor[Proposal]):
             self.begin_ballot(out)
             return
         self.back_off(out)
-        self.patience_ns = min(2 * self.patience_ns, self.back_off_max_ns)
+        self.back_off_range_ns = min(2 * self.back_off_range_ns, self.back_off_max_ns)
 
     def back_off(self, out: Outbox) -> None:
-        out.set_timer("back-off", self.back_off_ns + self.rng.below(self.patience_ns))
+        out.set_timer("back-off", self.back_off_ns + self.rng.below(self.back_off_range_ns))
 
     # --- learning
 

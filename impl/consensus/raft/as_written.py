@@ -321,5 +321,5 @@ class CallingClient:
         else:
             out.set_timer("pause", self.pause_ns)
 
-    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one timer
         self.call(out)

@@ -34,11 +34,11 @@ class Voter(Stable):
         self.check_quorum: bool = settings.get("check_quorum", True)
         self.role = FOLLOWER
         self.leader: NodeId | None = None
-        self.patience_ns = self.timeout_ns
+        self.election_timeout_ns = self.timeout_ns
         self.commit_index = self.snapshot.index
-        self.promises: set[NodeId] = set()
+        self.pre_votes: set[NodeId] = set()
         self.votes: set[NodeId] = set()
-        self.answered: set[NodeId] = set()
+        self.replied: set[NodeId] = set()
         self.handlers: dict[type[Message], Callable[[NodeId, Any, Outbox], None]] = {
             RequestPreVote: self.on_request_pre_vote,
             PreVote: self.on_pre_vote,
@@ -46,9 +46,9 @@ class Voter(Stable):
             Vote: self.on_vote,
         }
         self.timers: dict[str, Callable[[Outbox], None]] = {
-            "silence": self.on_silence,
+            "silence": self.on_leader_timeout,
             "election": self.on_election_timeout,
-            "votes": self.ask_again,
+            "votes": self.send_vote_requests,
         }
 
     # --- the Node interface
@@ -56,7 +56,7 @@ class Voter(Stable):
     def on_start(self, out: Outbox) -> None:
         """Start as a follower (§5.2)."""
         super().on_start(out)
-        self.draw_patience(out)
+        self.randomize_election_timeout(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
         self.handlers[type(message)](sender, message, out)
@@ -76,30 +76,30 @@ class Voter(Stable):
     def step_down(self, out: Outbox) -> None:
         """Become a follower (§5.1)."""
         if self.role == LEADER:
-            self.draw_patience(out)
+            self.randomize_election_timeout(out)
         self.role = FOLLOWER
         self.leader = None
-        self.promises.clear()
+        self.pre_votes.clear()
         self.votes.clear()
 
     # --- election timeouts
 
-    def draw_patience(self, out: Outbox) -> None:
+    def randomize_election_timeout(self, out: Outbox) -> None:
         """Draw a new random election timeout, which makes split votes rare (§5.2)."""
-        self.patience_ns = self.timeout_ns + self.rng.below(self.timeout_spread)
-        self.await_leader(out)
+        self.election_timeout_ns = self.timeout_ns + self.rng.below(self.timeout_spread)
+        self.reset_election_timer(out)
 
-    def await_leader(self, out: Outbox) -> None:
+    def reset_election_timer(self, out: Outbox) -> None:
         """Restart the election timer (§5.2)."""
         out.cancel_timer("silence")
-        out.set_timer("election", self.patience_ns)
+        out.set_timer("election", self.election_timeout_ns)
 
-    def on_silence(self, out: Outbox) -> None:
+    def on_leader_timeout(self, out: Outbox) -> None:
         """Forget the leader after the minimum election timeout, then wait out the random remainder (thesis, 4.2.3)."""
         self.leader = None
-        out.set_timer("election", self.patience_ns - self.timeout_ns)
+        out.set_timer("election", self.election_timeout_ns - self.timeout_ns)
 
-    def hears_a_leader(self) -> bool:
+    def has_live_leader(self) -> bool:
         """Return whether there is a live leader (thesis, 4.2.3). A leader counts itself only with `check_quorum`."""
         return self.leader is not None and (self.role != LEADER or self.check_quorum)
 
@@ -107,26 +107,26 @@ class Voter(Stable):
 
     def on_election_timeout(self, out: Outbox) -> None:
         """Start an election (§5.2), or first a pre-vote (thesis, 9.6)."""
-        if not self.may_stand():
+        if not self.may_campaign():
             return
         if self.pre_vote:
-            self.ask_around(out)
+            self.start_pre_vote(out)
         else:
             self.start_election(out)
 
-    def may_stand(self) -> bool:
+    def may_campaign(self) -> bool:
         """Allow members to be candidates, and removed members until their removal is committed (thesis, 4.2.2)."""
         if self.is_member:
             return True
         was_member = any(self.id in each.members for each in self.configurations)
         return was_member and self.configurations[-1].log_index > self.commit_index
 
-    def ask_around(self, out: Outbox) -> None:
+    def start_pre_vote(self, out: Outbox) -> None:
         """Start a pre-vote (thesis, 9.6). Earlier pre-votes stay valid, and earlier votes may still win the election."""
         self.role = PRE_CANDIDATE
-        self.promises.add(self.id)
-        self.ask_all(out)
-        self.count_promises(out)
+        self.pre_votes.add(self.id)
+        self.request_votes(out)
+        self.count_pre_votes(out)
 
     def start_election(self, out: Outbox) -> None:
         """Increment the term, vote for this node and request votes (§5.2)."""
@@ -135,52 +135,52 @@ class Voter(Stable):
         self.vote_for(self.id, out)
         out.note("term", self.term)
         out.note("voted", self.term, self.id)
-        self.promises.clear()
+        self.pre_votes.clear()
         self.votes = {self.id}
-        self.ask_all(out)
+        self.request_votes(out)
         self.count_votes(out)
 
-    def ask_all(self, out: Outbox) -> None:
+    def request_votes(self, out: Outbox) -> None:
         """Request votes or pre-votes from all peers, and restart the election timer (§5.2)."""
         self.leader = None
-        self.answered = {self.id}
-        self.draw_patience(out)
-        self.ask_again(out)
+        self.replied = {self.id}
+        self.randomize_election_timeout(out)
+        self.send_vote_requests(out)
 
-    def ask_again(self, out: Outbox) -> None:
+    def send_vote_requests(self, out: Outbox) -> None:
         """Send the request to the peers that have not replied, while this node is a candidate (§5.2, §5.5)."""
         if self.role not in {PRE_CANDIDATE, CANDIDATE}:
             return
         request_type = RequestVote if self.role == CANDIDATE else RequestPreVote
-        request = request_type(self.term_stood_for, self.log.last_index, self.log.last_term)
+        request = request_type(self.campaign_term, self.log.last_index, self.log.last_term)
         for peer in self.others:
-            if peer not in self.answered:
+            if peer not in self.replied:
                 out.send(peer, request)
         out.set_timer("votes", self.heartbeat_ns)
 
     @property
-    def term_stood_for(self) -> int:
+    def campaign_term(self) -> int:
         """The term to request votes for: the current one for a candidate, and the next for a pre-candidate."""
         return self.term if self.role == CANDIDATE else self.term + 1
 
-    def count_promises(self, out: Outbox) -> None:
+    def count_pre_votes(self, out: Outbox) -> None:
         """Start an election if a majority has granted pre-votes (thesis, 9.6)."""
-        if self.are_majority(self.promises):
+        if self.are_majority(self.pre_votes):
             self.start_election(out)
 
     def count_votes(self, out: Outbox) -> None:
         """Become the leader if a majority has voted for this node (§5.2)."""
         if self.are_majority(self.votes):
-            self.lead(out)
+            self.become_leader(out)
 
     def are_majority(self, nodes: set[NodeId]) -> bool:
         """Return whether `nodes` include a majority of the current configuration (§5.2)."""
         return len(nodes.intersection(self.members)) >= self.majority
 
-    def lead(self, out: Outbox) -> None:
+    def become_leader(self, out: Outbox) -> None:
         self.role = LEADER
         self.leader = self.id
-        self.promises.clear()
+        self.pre_votes.clear()
         self.votes.clear()
         out.cancel_timer("election")
         out.note("leads", self.term)
@@ -189,7 +189,7 @@ class Voter(Stable):
 
     def on_request_pre_vote(self, sender: NodeId, message: RequestPreVote, out: Outbox) -> None:
         """Reply whether this node would grant its vote, without changing any state (thesis, 9.6)."""
-        granted = message.term > self.term and self.is_as_fresh(message) and not self.hears_a_leader()
+        granted = message.term > self.term and self.is_up_to_date(message) and not self.has_live_leader()
         out.send(sender, PreVote(self.term, message.term, granted))
 
     def on_pre_vote(self, sender: NodeId, message: PreVote, out: Outbox) -> None:
@@ -197,12 +197,12 @@ class Voter(Stable):
         if message.term > self.term:
             self.adopt(message.term, out)
         elif self.role == PRE_CANDIDATE and message.asked == self.term + 1:
-            self.answered.add(sender)
+            self.replied.add(sender)
             if message.granted:
-                self.promises.add(sender)
-                self.count_promises(out)
+                self.pre_votes.add(sender)
+                self.count_pre_votes(out)
             else:
-                self.promises.discard(sender)
+                self.pre_votes.discard(sender)
 
     # --- votes
 
@@ -217,23 +217,23 @@ class Voter(Stable):
             return
         if message.term > self.term:
             self.adopt(message.term, out)
-        granted = message.term == self.term and self.is_free_for(sender) and self.is_as_fresh(message)
+        granted = message.term == self.term and self.can_vote_for(sender) and self.is_up_to_date(message)
         if granted:
             self.vote_for(sender, out)
-            self.await_leader(out)
+            self.reset_election_timer(out)
         out.send(sender, Vote(self.term, granted))
         if granted:
             out.note("voted", self.term, sender)
 
     def is_disruptive(self, message: RequestVote) -> bool:
         """Return whether to ignore a candidate, such as a removed node, because a leader is live (thesis, 4.2.3)."""
-        return self.check_quorum and message.term > self.term and self.hears_a_leader()
+        return self.check_quorum and message.term > self.term and self.has_live_leader()
 
-    def is_free_for(self, candidate: NodeId) -> bool:
+    def can_vote_for(self, candidate: NodeId) -> bool:
         """Allow one vote per term, first come, first served (§5.2)."""
         return self.voted is None or self.voted == candidate
 
-    def is_as_fresh(self, message: RequestVote | RequestPreVote) -> bool:
+    def is_up_to_date(self, message: RequestVote | RequestPreVote) -> bool:
         """Return whether the candidate's log is at least as up-to-date as this node's (§5.4.1)."""
         return (message.last_log_term, message.last_log_index) >= (self.log.last_term, self.log.last_index)
 
@@ -243,7 +243,7 @@ class Voter(Stable):
             self.adopt(message.term, out)
         elif self.votes and self.is_current(message):
             if self.role == CANDIDATE:
-                self.answered.add(sender)
+                self.replied.add(sender)
             if message.granted:
                 self.votes.add(sender)
                 self.count_votes(out)

@@ -56,9 +56,9 @@ class Reconfigurer(Compactor, ABC):
             out.send(sender, Error(message.msg_id, Error.MALFORMED_REQUEST, f"no change: {message.action}"))
         elif self.role != LEADER:
             self.refuse(sender, message.msg_id, out)
-        elif self.is_under_way(message):
+        elif self.is_in_progress(message):
             self.operators[sender] = message.msg_id
-            self.answer_operators(out)
+            self.reply_to_operators(out)
         elif not self.may_change():
             text = "another change is under way, or the leader is new"
             out.send(sender, Error(message.msg_id, Error.TEMPORARILY_UNAVAILABLE, text))
@@ -67,13 +67,13 @@ class Reconfigurer(Compactor, ABC):
         else:
             self.operators = {sender: message.msg_id}
             self.begin(message, out)
-            self.answer_operators(out)
+            self.reply_to_operators(out)
 
     @abstractmethod
     def refuse(self, client: NodeId, msg_id: int, out: Outbox) -> None:
         """Redirect the client to the leader."""
 
-    def is_under_way(self, message: Change) -> bool:
+    def is_in_progress(self, message: Change) -> bool:
         """Return whether the change is already in the log, committed or not, or its node is catching up."""
         if self.newcomer is not None:
             return message.action == JOIN and message.node == self.newcomer.node
@@ -85,9 +85,9 @@ class Reconfigurer(Compactor, ABC):
         Majorities overlap only if the configurations differ by one node, and a new leader's latest configuration may
         have been replaced on other nodes. The second rule was found to be missing in 2015.
         """
-        return self.newcomer is None and self.is_settled() and self.commit_index >= self.no_op_index
+        return self.newcomer is None and self.is_configuration_committed() and self.commit_index >= self.no_op_index
 
-    def is_settled(self) -> bool:
+    def is_configuration_committed(self) -> bool:
         """Return whether the current configuration is committed."""
         return self.configurations[-1].log_index <= self.commit_index
 
@@ -95,7 +95,7 @@ class Reconfigurer(Compactor, ABC):
         """Start the catch-up of a joining node, or append a configuration without a leaving one (thesis, 4.2.1)."""
         if message.action == JOIN:
             self.newcomer = CatchUp(message.node, self.log.last_index)
-            self.survey()
+            self.update_followers()
             self.send_entries(message.node, self.progress[message.node], out)
         else:
             self.change_to([member for member in self.members if member != message.node], out)
@@ -121,7 +121,7 @@ class Reconfigurer(Compactor, ABC):
         if progress.match_index >= newcomer.goal:
             self.end_round(newcomer, out)
         elif progress.silence > self.silence_max:
-            self.give_up(out)
+            self.abort_change(out)
 
     def end_round(self, newcomer: CatchUp, out: Outbox) -> None:
         """Add the node if it finished this round within an election timeout, or else retry or abort (thesis, 4.2.1)."""
@@ -132,12 +132,12 @@ class Reconfigurer(Compactor, ABC):
         elif newcomer.rounds < ROUNDS_MAX:
             newcomer.goal, newcomer.beats = self.log.last_index, 0
         else:
-            self.give_up(out)
+            self.abort_change(out)
 
-    def give_up(self, out: Outbox) -> None:
+    def abort_change(self, out: Outbox) -> None:
         """Abort the change because the joining node is unavailable or too slow (thesis, 4.2.1)."""
         self.newcomer = None
-        self.survey()
+        self.update_followers()
         for operator, msg_id in self.operators.items():
             out.send(operator, Error(msg_id, Error.TEMPORARILY_UNAVAILABLE, "the node does not keep up"))
         self.operators.clear()
@@ -150,13 +150,13 @@ class Reconfigurer(Compactor, ABC):
         if self.role != LEADER:
             return
         if self.operators:
-            self.answer_operators(out)
-        if not self.is_member and self.is_settled():
+            self.reply_to_operators(out)
+        if not self.is_member and self.is_configuration_committed():
             self.step_down(out)
 
-    def answer_operators(self, out: Outbox) -> None:
+    def reply_to_operators(self, out: Outbox) -> None:
         """Reply to the waiting operators if the change is committed."""
-        if self.newcomer is None and self.is_settled():
+        if self.newcomer is None and self.is_configuration_committed():
             for operator, msg_id in self.operators.items():
                 out.send(operator, Answer(msg_id))
             self.operators.clear()

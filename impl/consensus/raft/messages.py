@@ -7,7 +7,7 @@ Version)". "Thesis" refers to Ongaro, "Consensus: Bridging Theory and Practice".
 from __future__ import annotations
 
 from ...node import Message, NodeId, Request
-from ..messages import Command, StoreImage, Told
+from ..messages import Command, NoteValue, StoreImage
 
 
 class Entry(Message, frozen=True):
@@ -21,9 +21,9 @@ class Entry(Message, frozen=True):
     members: tuple[NodeId, ...] | None = None
 
     @property
-    def told(self) -> Told:
+    def note_value(self) -> NoteValue:
         """The command as it appears in trace notes."""
-        return None if self.command is None else self.command.told
+        return None if self.command is None else self.command.note_value
 
 
 class Ballot(Message, frozen=True):

@@ -36,7 +36,7 @@ class WithoutPreVote(Raft):
     """A node starts an election without a pre-vote."""
 
     def on_election_timeout(self, out: Outbox) -> None:
-        if self.may_stand():
+        if self.may_campaign():
             self.start_election(out)
 
 
@@ -55,7 +55,7 @@ class RecountsCommitment(Raft):
         super().advance_commit_index(out)
         # Skipped during a membership change, which changes the majority.
         index = self.reached_by_majority(self.log.last_index, [each.match_index for each in self.voters])
-        if self.no_op_index <= index < self.commit_index and self.is_settled():
+        if self.no_op_index <= index < self.commit_index and self.is_configuration_committed():
             self.commit_index = index
             out.note("committed", index, self.term)
 
@@ -75,7 +75,7 @@ class VoteNotPersisted(Raft):
 class VotesTwice(Raft):
     """Violates §5.2: a node votes for every candidate of a term."""
 
-    def is_free_for(self, candidate: NodeId) -> bool:  # noqa: ARG002  # the deliberate bug
+    def can_vote_for(self, candidate: NodeId) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
@@ -91,7 +91,7 @@ class CountsAStaleGrant(Raft):
 class NoLogFreshnessCheck(Raft):
     """Violates §5.4.1: a candidate gets votes even if its log lacks committed entries."""
 
-    def is_as_fresh(self, message: RequestVote | RequestPreVote) -> bool:  # noqa: ARG002  # the deliberate bug
+    def is_up_to_date(self, message: RequestVote | RequestPreVote) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
@@ -155,7 +155,7 @@ class NoRetransmission(Raft):
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         progress.is_probed = False
         super().send_entries(peer, progress, out)
-        progress.under_way.clear()
+        progress.in_flight.clear()
 
 
 class MatchIndexGoesBack(Raft):
@@ -163,18 +163,18 @@ class MatchIndexGoesBack(Raft):
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (RecountsCommitment,)
 
-    def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
+    def record_match(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
         if index < progress.match_index:
             progress.match_index = index
             self.advance_commit_index(out)
-        return super().go_on(progress, index, out)
+        return super().record_match(progress, index, out)
 
 
 class CountsWhatIsUnderWay(Raft):
     """Violates §5.3: a reply to one message acknowledges all messages in flight."""
 
-    def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
-        return super().go_on(progress, max(index, progress.next_index - 1), out)
+    def record_match(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
+        return super().record_match(progress, max(index, progress.next_index - 1), out)
 
 
 class CommitsOldTermByCounting(Raft):
@@ -205,7 +205,7 @@ class AppliesTwice(Raft):
 # --- clients
 
 
-class ForgetfulStore(KeyValueStore):
+class NoDeduplicationStore(KeyValueStore):
     """A store that does not detect duplicate commands."""
 
     def is_duplicate(self, session: LastCommand, command: Command) -> bool:  # noqa: ARG002  # the deliberate bug
@@ -215,7 +215,7 @@ class ForgetfulStore(KeyValueStore):
 class NoDuplicateDetection(Raft):
     """Violates §8: a retried command is executed again."""
 
-    machine: ClassVar[type[KeyValueStore]] = ForgetfulStore
+    machine: ClassVar[type[KeyValueStore]] = NoDeduplicationStore
 
 
 class ReadsLocalState(Raft):
@@ -245,25 +245,25 @@ class LeaderReadsWithoutQuorum(Raft):
         return self.round
 
 
-class Hasty(Raft):
+class RepliesEarly(Raft):
     """Base class of the mutants that reply to a command before it is committed."""
 
-    def answer_at_once(self, command: Command, out: Outbox) -> None:
+    def reply_early(self, command: Command, out: Outbox) -> None:
         expects = command.argument[0] if isinstance(command.argument, tuple) else None
         result = self.store.get(command.key) == expects if command.action == "cas" else None
-        self.answer(self.log.last_index, self.log.last_term, command, Outcome(result), out)
+        self.reply(self.log.last_index, self.log.last_term, command, Outcome(result), out)
 
 
-class AnswersBeforeCommit(Hasty):
+class AnswersBeforeCommit(RepliesEarly):
     """Violates §5.3: the leader replies as soon as the command is in its own log."""
 
     def propose(self, entry: Entry, out: Outbox) -> None:
         super().propose(entry, out)
         if entry.command is not None:
-            self.answer_at_once(entry.command, out)
+            self.reply_early(entry.command, out)
 
 
-class FollowerAccepts(Hasty):
+class FollowerAccepts(RepliesEarly):
     """Violates §8: a follower appends a command to its own log and acknowledges it."""
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
@@ -272,7 +272,7 @@ class FollowerAccepts(Hasty):
             return
         command = as_command(sender, message)
         self.append((Entry(self.term, command),), out)
-        self.answer_at_once(command, out)
+        self.reply_early(command, out)
 
 
 # --- snapshots
@@ -295,7 +295,7 @@ class SnapshotDropsMembership(Raft):
     """Violates §7: restoring a snapshot reverts to the initial configuration."""
 
     def configuration_of(self, snapshot: Snapshot) -> MembersFrom:  # noqa: ARG002  # the deliberate bug
-        return MembersFrom(0, self.founders)
+        return MembersFrom(0, self.initial_members)
 
 
 class CompactsUncommitted(Raft):
@@ -309,7 +309,7 @@ class CompactsUncommitted(Raft):
 class InstallsOldSnapshots(Raft):
     """Violates §7: a delayed snapshot rolls a follower back."""
 
-    def is_news(self, snapshot: Snapshot) -> bool:  # noqa: ARG002  # the deliberate bug
+    def is_newer(self, snapshot: Snapshot) -> bool:  # noqa: ARG002  # the deliberate bug
         return True
 
 
@@ -328,7 +328,7 @@ class MembershipWithoutCommit(Raft):
 
     masked_by: ClassVar[tuple[type[Raft], ...]] = (WithoutCheckQuorum,)
 
-    def is_settled(self) -> bool:
+    def is_configuration_committed(self) -> bool:
         return True
 
 
@@ -342,4 +342,4 @@ class RemovedLeaderCountsItself(Raft):
 MASKS = (WithoutNoOp, WithoutPreVote, WithoutCheckQuorum, RecountsCommitment)
 """Correct variants of Raft, each without one rule that hides a mutant."""
 
-MUTANTS = mutants_in(globals(), Raft, but=(*MASKS, Hasty))
+MUTANTS = mutants_in(globals(), Raft, but=(*MASKS, RepliesEarly))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from ...node import ClientOutbox, Error, NodeId, Reply, Request
 from ..messages import Answer
-from ..seeker import LeaderSeeker
+from ..retrying import RetryingClient
 from .messages import Change
 
 
-class RaftOperator(LeaderSeeker):
+class RaftOperator(RetryingClient):
     """Actions: join, leave (argument: a node). They complete `ok` once the change is committed, or if it already was.
 
     The client retries while another change is in progress. An impossible change completes `fail`.
@@ -21,7 +21,7 @@ class RaftOperator(LeaderSeeker):
         match message:
             case Answer():
                 self.end(out)
-                self.turn_to(sender)
+                self.set_target(sender)
                 out.complete("ok")
             case Error(code=Error.TEMPORARILY_UNAVAILABLE):
                 self.pause(out)

@@ -24,7 +24,7 @@ class FollowerProgress:
         silence: The number of heartbeats since the follower's last reply.
     """
 
-    __slots__ = ("is_awaited", "is_probed", "match_index", "next_index", "round", "silence", "under_way")
+    __slots__ = ("in_flight", "is_awaited", "is_probed", "match_index", "next_index", "round", "silence")
 
     def __init__(self, next_index: int) -> None:
         self.next_index = next_index
@@ -32,7 +32,7 @@ class FollowerProgress:
         self.round = 0
         self.is_probed = True
         self.is_awaited = False
-        self.under_way: deque[int] = deque()
+        self.in_flight: deque[int] = deque()
         self.silence = 0
 
 

@@ -46,7 +46,7 @@ class Raft(Service, Reconfigurer):
 
     def on_write(self, sender: NodeId, message: Write, out: Outbox) -> None:
         """Append a command if this node is the leader. The reply is sent once it is applied (§5.3)."""
-        if not self.understands(sender, message, out):
+        if not self.validate(sender, message, out):
             return
         if self.role != LEADER:
             self.refuse(sender, message.msg_id, out)
@@ -55,8 +55,8 @@ class Raft(Service, Reconfigurer):
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
         """Execute a committed command. The leader that appended it replies to the client (§5.3)."""
-        is_owed = self.role == LEADER and entry.term == self.term
-        self.execute(index, entry.term, entry.command, out, is_owed=is_owed)
+        should_reply = self.role == LEADER and entry.term == self.term
+        self.execute(index, entry.term, entry.command, out, should_reply=should_reply)
 
     # --- reads
 

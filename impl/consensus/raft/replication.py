@@ -36,12 +36,12 @@ class Replicator(Voter, ABC):
 
     # --- the leader sends
 
-    def lead(self, out: Outbox) -> None:
+    def become_leader(self, out: Outbox) -> None:
         """Start replicating. The leader knows the commit index once its no-op is committed (§5.2, §8)."""
-        super().lead(out)
+        super().become_leader(out)
         self.no_op_index = self.log.last_index + 1
         self.progress = {}
-        self.survey()
+        self.update_followers()
         out.set_timer("heartbeat", self.heartbeat_ns)
         self.assert_leadership(out)
 
@@ -54,7 +54,7 @@ class Replicator(Voter, ABC):
             out.cancel_timer("heartbeat")
         super().step_down(out)
 
-    def survey(self) -> None:
+    def update_followers(self) -> None:
         """Track the current members, and start new ones at the end of the log (thesis, 4.1)."""
         next_index = self.log.last_index + 1
         self.progress = {peer: self.progress.get(peer) or FollowerProgress(next_index) for peer in self.followers()}
@@ -68,7 +68,7 @@ class Replicator(Voter, ABC):
         """Replicate to a new configuration as soon as it is in the log (thesis, 4.1)."""
         super().reconfigure(out)
         if self.role == LEADER:
-            self.survey()
+            self.update_followers()
 
     def propose(self, entry: Entry, out: Outbox) -> None:
         """Append an entry to the local log and replicate it (§5.3)."""
@@ -79,9 +79,9 @@ class Replicator(Voter, ABC):
     def replicate(self, out: Outbox) -> None:
         """Send new entries to each follower, as far as its window allows. Replies trigger the rest (§5.3)."""
         for peer, progress in self.progress.items():
-            self.feed(peer, progress, out)
+            self.replicate_to(peer, progress, out)
 
-    def feed(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
+    def replicate_to(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Send the entries that the follower is missing, or a heartbeat if a round waits for it (thesis, 10.2.2)."""
         while progress.next_index <= self.log.last_index and self.has_room(progress):
             self.send_entries(peer, progress, out)
@@ -90,7 +90,7 @@ class Replicator(Voter, ABC):
 
     def has_room(self, progress: FollowerProgress) -> bool:
         """Return whether another message with entries may be in flight (thesis, 10.2.2)."""
-        return not progress.is_awaited if progress.is_probed else len(progress.under_way) < self.window
+        return not progress.is_awaited if progress.is_probed else len(progress.in_flight) < self.window
 
     def on_heartbeat(self, out: Outbox) -> None:
         """Send heartbeats, probe unresponsive followers, and step down if there is no quorum (§5.2)."""
@@ -119,7 +119,7 @@ class Replicator(Voter, ABC):
         """Stop pipelining, and probe from `next_index` (thesis, 10.2.2)."""
         progress.next_index = next_index
         progress.is_probed = True
-        progress.under_way.clear()
+        progress.in_flight.clear()
 
     def send_entries(self, peer: NodeId, progress: FollowerProgress, out: Outbox) -> None:
         """Send the next batch, with the index and term of the preceding entry (§5.3)."""
@@ -131,7 +131,7 @@ class Replicator(Voter, ABC):
         entries = tuple(log.entries[at : at + self.batch_max])
         if not progress.is_probed:
             progress.next_index = first + len(entries)
-            progress.under_way.append(progress.next_index - 1)
+            progress.in_flight.append(progress.next_index - 1)
         progress.is_awaited = True
         term_before = log.entries[at - 1].term
         out.send(peer, AppendEntries(self.term, first - 1, term_before, entries, self.commit_index, self.round))
@@ -167,7 +167,7 @@ class Replicator(Voter, ABC):
         self.follow(sender, message.term, out)
         last_new = message.prev_log_index
         if not self.is_consistent(message):
-            out.send(sender, Appended(self.term, False, self.last_agreeable(last_new), message.round))
+            out.send(sender, Appended(self.term, False, self.last_possible_match(last_new), message.round))
             return
         if message.entries:
             last_new += len(message.entries)
@@ -196,7 +196,7 @@ class Replicator(Voter, ABC):
         log, at = self.log, message.prev_log_index - self.log.base
         return at < 0 or (message.prev_log_index <= log.last_index and log.entries[at].term == message.prev_log_term)
 
-    def last_agreeable(self, index: int) -> int:
+    def last_possible_match(self, index: int) -> int:
         """Return the end of the log if it is too short, or else the last index before the conflicting term (§5.3)."""
         log = self.log
         if index > log.last_index:
@@ -231,16 +231,20 @@ class Replicator(Voter, ABC):
         is_new = message.round > progress.round
         if is_new:
             progress.round = message.round
-        if self.go_on(progress, message.index, out) if message.success else self.back_off(progress, message.index):
+        if (
+            self.record_match(progress, message.index, out)
+            if message.success
+            else self.back_off(progress, message.index)
+        ):
             is_new = True
         if is_new:
             progress.is_awaited = False
             if self.role == LEADER and (progress.next_index <= self.log.last_index or progress.round < self.round):
-                self.feed(sender, progress, out)
+                self.replicate_to(sender, progress, out)
             if self.reads:
                 self.serve_reads(out)
 
-    def go_on(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
+    def record_match(self, progress: FollowerProgress, index: int, out: Outbox) -> bool:
         """Record that the logs match up to `index`, and return whether that is new information (§5.3).
 
         A delayed or duplicate reply must not trigger another message, or messages would multiply on a network that
@@ -250,7 +254,7 @@ class Replicator(Voter, ABC):
         if index > progress.match_index:
             is_new = True
             progress.match_index = index
-            under_way = progress.under_way
+            under_way = progress.in_flight
             while under_way and under_way[0] <= index:
                 under_way.popleft()
             if progress.next_index <= index:

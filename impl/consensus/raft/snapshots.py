@@ -44,7 +44,7 @@ class Compactor(Replicator, ABC):
         index = self.last_applied
         members_index, members = self.configuration_at(index)
         snapshot = Snapshot(index, self.log[index].term, members_index, members, self.image())
-        self.give_way(snapshot, out)
+        self.replace_with_snapshot(snapshot, out)
         out.note("compacted", snapshot.index, snapshot.term)
 
     # --- sending and installing snapshots
@@ -64,13 +64,13 @@ class Compactor(Replicator, ABC):
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
         """Load the snapshot, and keep any log entries that follow it (figure 13)."""
-        if not self.is_news(snapshot):
+        if not self.is_newer(snapshot):
             return
-        self.give_way(snapshot, out)
+        self.replace_with_snapshot(snapshot, out)
         self.load(snapshot.image)
         self.commit_index = self.last_applied = snapshot.index
         out.note("installed", snapshot.index, snapshot.term)
 
-    def is_news(self, snapshot: Snapshot) -> bool:
+    def is_newer(self, snapshot: Snapshot) -> bool:
         """Return whether the snapshot is ahead of this node's commit index (§7)."""
         return snapshot.index > self.commit_index

@@ -33,19 +33,19 @@ class Stable:
         self.ballot = newest_ballot(stored)
         self.term = self.ballot.term
         self.voted = self.ballot.voted
-        self.founders = context.peers
+        self.initial_members = context.peers
         self.snapshot, self.turn = self.restored_snapshot(stored)
         self.log = self.restored_log(stored)
         self.leftovers = leftovers(stored, self.log)
         self.configurations = [self.configuration_of(self.snapshot)]
         for index in range(self.log.base + 1, self.log.last_index + 1):
-            self.take_up(index, self.log[index].members)
-        self.go_by(self.configurations[-1])
+            self.record_configuration(index, self.log[index].members)
+        self.use_configuration(self.configurations[-1])
 
     def on_start(self, out: Outbox) -> None:
         """Record the recovered state in the trace, and finish any erasures that a crash interrupted."""
         if self.leftovers:
-            self.vacate(self.leftovers, out)
+            self.erase_rows(self.leftovers, out)
         if self.ballot.number:
             out.note("restored", self.term, self.voted, self.log.last_index, self.snapshot.index)
         out.note("configured", *self.configurations[-1])
@@ -81,9 +81,9 @@ class Stable:
         self.persist_entries(first, entries, out)
         out.sync()
         for index, entry in enumerate(entries, first):
-            out.note("appended", index, entry.term, entry.told)
+            out.note("appended", index, entry.term, entry.note_value)
             if entry.members is not None:
-                self.take_up(index, entry.members)
+                self.record_configuration(index, entry.members)
                 self.reconfigure(out)
 
     def persist_entries(self, first: int, entries: Iterable[Entry], out: Outbox) -> None:
@@ -92,14 +92,14 @@ class Stable:
 
     def truncate(self, first: int, out: Outbox) -> None:
         """Delete the entries from `first` on (§5.3). If they include a configuration, revert to the previous one."""
-        self.vacate([("log", index) for index in range(self.log.last_index, first - 1, -1)], out)
+        self.erase_rows([("log", index) for index in range(self.log.last_index, first - 1, -1)], out)
         self.log.truncate(first)
         out.note("truncated", first)
         if self.configurations[-1].log_index >= first:
             self.configurations = [each for each in self.configurations if each.log_index < first]
             self.reconfigure(out)
 
-    def vacate(self, rows: Iterable[Key], out: Outbox) -> None:
+    def erase_rows(self, rows: Iterable[Key], out: Outbox) -> None:
         """Erase rows and sync, because an index must be empty before it is written again."""
         for row in rows:
             out.erase(row)
@@ -107,17 +107,17 @@ class Stable:
 
     # --- the configuration
 
-    def take_up(self, index: int, members: tuple[NodeId, ...] | None) -> None:
+    def record_configuration(self, index: int, members: tuple[NodeId, ...] | None) -> None:
         """Record an entry's configuration, if it has one (thesis, 4.1)."""
         if members is not None:
             self.configurations.append(MembersFrom(index, members))
 
     def reconfigure(self, out: Outbox) -> None:
         """Use the latest configuration in the log, whether or not it is committed (thesis, 4.1)."""
-        self.go_by(self.configurations[-1])
+        self.use_configuration(self.configurations[-1])
         out.note("configured", *self.configurations[-1])
 
-    def go_by(self, configuration: MembersFrom) -> None:
+    def use_configuration(self, configuration: MembersFrom) -> None:
         """Require a majority of these members for elections and commitment (thesis, 4.1)."""
         self.members = configuration.members
         self.is_member = self.id in self.members
@@ -136,7 +136,7 @@ class Stable:
     def restored_snapshot(self, stored: Mapping[Key, Any]) -> tuple[Snapshot, int]:
         """Return the newest intact snapshot, or an empty one, and which of the two keys holds it (thesis, 5.1)."""
         found = [(snapshot, turn) for turn in (0, 1) if (snapshot := stored.get(("snapshot", turn))) is not None]
-        return max(found, key=lambda each: each[0].index, default=(Snapshot(0, 0, 0, self.founders), 0))
+        return max(found, key=lambda each: each[0].index, default=(Snapshot(0, 0, 0, self.initial_members), 0))
 
     def persist_snapshot(self, out: Outbox) -> None:
         """Make the snapshot durable before the log is compacted (thesis, 5.1)."""
@@ -144,7 +144,7 @@ class Stable:
         out.store(("snapshot", self.turn), self.snapshot)
         out.sync()
 
-    def give_way(self, snapshot: Snapshot, out: Outbox) -> None:
+    def replace_with_snapshot(self, snapshot: Snapshot, out: Outbox) -> None:
         """Replace the log up to the snapshot's index, or the whole log if the entry there conflicts (§7).
 
         Compacted entries may stay on disk until the next sync, or longer after a crash. A conflicting log is erased
@@ -161,7 +161,7 @@ class Stable:
             later = [each for each in self.configurations if each.log_index > index]
         else:
             self.log = RaftEntries(index, snapshot.term)
-            self.vacate([("log", row) for row in range(last, first - 1, -1)], out)
+            self.erase_rows([("log", row) for row in range(last, first - 1, -1)], out)
         before = self.configurations[-1]
         self.configurations = [self.configuration_of(snapshot), *later]
         if self.configurations[-1] != before:

@@ -51,7 +51,7 @@ class ChatClient:
         if self.retry_ns:
             out.set_timer("retry", self.retry_ns)
 
-    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: ClientOutbox) -> None:  # noqa: ARG002  # there is only one timer
         if self.request is not None:
             self.attempt(self.request, out)
 

@@ -56,7 +56,7 @@ class ChatNode:
         """Recover the log from disk, and start anti-entropy at a random offset."""
         while isinstance(entry := self.context.stored.get(("log", len(self.shown))), Entry):
             self.add(entry)
-            self.tell(entry.message, out)
+            self.note_delivery(entry.message, out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
@@ -70,7 +70,7 @@ class ChatNode:
             case Summary():
                 self.on_summary(sender, message.clock, out)
 
-    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
@@ -98,9 +98,9 @@ class ChatNode:
             clock=to_wire({**self.clock, self.id: number}),
             reply_to=request.reply_to,
         )
-        self.keep(Entry(message, client, request.msg_id), out)
+        self.append(Entry(message, client, request.msg_id), out)
         out.sync()
-        self.tell(message, out)
+        self.note_delivery(message, out)
         return message
 
     # --- causal delivery
@@ -110,26 +110,26 @@ class ChatNode:
         delivered: list[ChatMessage] = []
         for message in messages:
             out.note("arrived", message.id)
-            self.hold(message)
-            delivered += self.take_in(out)
+            self.buffer(message)
+            delivered += self.deliver_ready(out)
         if delivered:
             out.sync()
         for message in delivered:
-            self.tell(message, out)
+            self.note_delivery(message, out)
         if len(delivered) >= self.batch_max:
             out.send(sender, Summary(to_wire(self.clock)))
 
-    def hold(self, message: ChatMessage) -> None:
+    def buffer(self, message: ChatMessage) -> None:
         """Buffer a message, unless it is already delivered or the buffer is full."""
         if not self.is_known(message) and (len(self.waiting) < self.waiting_max or self.is_ready(message)):
             self.waiting[message.id] = message
 
-    def take_in(self, out: Outbox) -> list[ChatMessage]:
+    def deliver_ready(self, out: Outbox) -> list[ChatMessage]:
         """Deliver and return the buffered messages that are ready, in causal order."""
         delivered: list[ChatMessage] = []
         while message := next((message for message in self.waiting.values() if self.is_ready(message)), None):
             del self.waiting[message.id]
-            self.keep(Entry(message), out)
+            self.append(Entry(message), out)
             delivered.append(message)
         return delivered
 
@@ -149,7 +149,7 @@ class ChatNode:
 
     # --- the log
 
-    def keep(self, entry: Entry, out: Outbox) -> None:
+    def append(self, entry: Entry, out: Outbox) -> None:
         """Append an entry to the log. The caller must sync before the message becomes visible."""
         out.store(("log", len(self.shown)), entry)
         self.add(entry)
@@ -163,7 +163,7 @@ class ChatNode:
         if entry.client:
             self.sent[entry.client] = (entry.msg_id, message.id)
 
-    def tell(self, message: ChatMessage, out: Outbox) -> None:
+    def note_delivery(self, message: ChatMessage, out: Outbox) -> None:
         """Record the delivery in the trace. Each restart repeats this, because a crash may precede the note."""
         if message.sender == self.id:
             out.note("posted", message.id, message.clock, message.reply_to, message.text)

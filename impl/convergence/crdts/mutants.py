@@ -114,8 +114,8 @@ class TieByArrival(Replica):
 class LaggingClock(Replica):
     """Timestamps updates with a local counter that received updates do not advance."""
 
-    def named(self, request: Change) -> Update:
-        update = super().named(request)
+    def new_update(self, request: Change) -> Update:
+        update = super().new_update(request)
         return replace(update, time=update.dot[1])
 
 
@@ -160,8 +160,8 @@ class IndexInsert(Replica):
 
 
 class _OldestFirst(Rga, frozen=True):
-    def hanging(self) -> Mapping[Stamp, list[Stamp]]:
-        return {left: stamps[::-1] for left, stamps in super().hanging().items()}
+    def children(self) -> Mapping[Stamp, list[Stamp]]:
+        return {left: stamps[::-1] for left, stamps in super().children().items()}
 
 
 class InsertsBehind(Replica):

@@ -86,7 +86,7 @@ class Replica:
         self.delivery: str = context.settings["delivery"]
         self.period_ns: int = context.settings["anti_entropy_ns"]
         self.turn = 0
-        self.heard: dict[NodeId, Clock] = {}
+        self.peer_clocks: dict[NodeId, Clock] = {}
         """The latest known clock of each peer."""
         blank = Saved(self.types[context.settings["type"]]())
         self.saved: Saved = max(context.stored.values(), key=lambda record: record.number, default=blank)
@@ -95,7 +95,7 @@ class Replica:
 
     def on_start(self, out: Outbox) -> None:
         """Record the recovered state in the trace, and start anti-entropy at a random offset."""
-        self.tell((), out)
+        self.note_state((), out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
@@ -109,7 +109,7 @@ class Replica:
             case Summary():
                 self.on_summary(sender, message.clock, out)
 
-    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
@@ -128,18 +128,18 @@ class Replica:
     def decide(self, client: NodeId, request: Change, out: Outbox) -> Dot:
         """Persist and broadcast the update, and return its dot. The dot's number is 0 if the update is invalid."""
         saved, before = self.saved, self.saved.clock
-        update = saved.state.prepare(self.named(request))
+        update = saved.state.prepare(self.new_update(request))
         dot = update.dot if update else (self.id, 0)
         if update:
             out.note("updated", name_of(dot), update.action, request.key, update.argument, update.stamp)
             change = update if self.delivery == "operation" else saved.state.delta(update)
-            saved = self.after(saved, change, (dot,))
-        self.keep(replace(saved, answers=largest(saved.answers, ((client, (request.msg_id, dot)),))), out)
+            saved = self.apply_change(saved, change, (dot,))
+        self.save(replace(saved, answers=largest(saved.answers, ((client, (request.msg_id, dot)),))), out)
         for other in self.others if update else ():
-            out.send(other, self.news_since(before))
+            out.send(other, self.changes_since(before))
         return dot
 
-    def named(self, request: Change) -> Update:
+    def new_update(self, request: Change) -> Update:
         """Create the update for a request, with a new dot and Lamport timestamp."""
         numbers = dict(self.saved.clock)
         dot = (self.id, numbers.get(self.id, 0) + 1)
@@ -149,18 +149,18 @@ class Replica:
 
     def on_news(self, sender: NodeId, news: News, out: Outbox) -> None:
         """Apply new changes if their dependencies are met. Otherwise drop them; anti-entropy resends them."""
-        self.heard[sender] = largest(self.heard.get(sender, ()), news.until)
+        self.peer_clocks[sender] = largest(self.peer_clocks.get(sender, ()), news.until)
         if self.is_ready(news) and not covers(self.saved.clock, news.until):
             saved = self.saved
             for change in news.changes:
-                saved = self.after(saved, change, news.until)
-            self.keep(saved, out)
+                saved = self.apply_change(saved, change, news.until)
+            self.save(saved, out)
 
     def is_ready(self, news: News) -> bool:
         """Return whether all causal dependencies of the changes have been applied."""
         return covers(self.saved.clock, news.since)
 
-    def after(self, saved: Saved, change: DataType | Update, until: Clock) -> Saved:
+    def apply_change(self, saved: Saved, change: DataType | Update, until: Clock) -> Saved:
         """Return `saved` with a state or delta joined, or with a new update applied."""
         if isinstance(change, Update):
             if self.is_known(change, saved.clock):
@@ -175,7 +175,7 @@ class Replica:
     def is_known(self, update: Update, clock: Clock) -> bool:
         return covers(clock, (update.dot,))
 
-    def news_since(self, clock: Clock) -> News:
+    def changes_since(self, clock: Clock) -> News:
         """Return the changes that a replica at `clock` is missing."""
         saved = self.saved
         if self.delivery == "state":
@@ -190,21 +190,21 @@ class Replica:
 
     # --- the disk
 
-    def keep(self, saved: Saved, out: Outbox) -> None:
+    def save(self, saved: Saved, out: Outbox) -> None:
         """Persist a new state, without the log entries that all peers have."""
         before = self.saved.clock
-        while saved.log and all(covers(self.heard.get(other, ()), saved.log[0].until) for other in self.others):
+        while saved.log and all(covers(self.peer_clocks.get(other, ()), saved.log[0].until) for other in self.others):
             saved = replace(saved, since=saved.log[0].until, log=saved.log[1:])
         self.saved = replace(saved, number=saved.number + 1)
         self.persist(out)
-        self.tell(before, out)
+        self.note_state(before, out)
 
     def persist(self, out: Outbox) -> None:
         """Write and sync the record. Records alternate between two keys, so a torn write leaves the previous one."""
         out.store(("saved", self.saved.number % 2), self.saved)
         out.sync()
 
-    def tell(self, before: Clock, out: Outbox) -> None:
+    def note_state(self, before: Clock, out: Outbox) -> None:
         """Record the state, and the updates applied since `before`, in the trace."""
         state = self.saved.state
         out.note("merged", tuple(map(name_of, dots_between(before, self.saved.clock))))
@@ -220,9 +220,9 @@ class Replica:
 
     def on_summary(self, sender: NodeId, clock: Clock, out: Outbox) -> None:
         """Send what the peer is missing according to its latest known clock, because this summary may be stale."""
-        known = self.heard[sender] = largest(self.heard.get(sender, ()), clock)
+        known = self.peer_clocks[sender] = largest(self.peer_clocks.get(sender, ()), clock)
         if not covers(known, self.saved.clock):
-            out.send(sender, self.news_since(known))
+            out.send(sender, self.changes_since(known))
 
 
 def name_of(dot: Dot) -> str:

@@ -61,7 +61,7 @@ class Rga(Growing, frozen=True):
     def shown(self) -> list[tuple[Stamp, Value]]:
         """Return the (stamp, element) pairs that are not deleted, in order."""
         entries: dict[Any, Any] = dict(self.entries)
-        children = self.hanging()
+        children = self.children()
         stack = [*children.get(START, ())]
         found = []
         while stack:
@@ -72,7 +72,7 @@ class Rga(Growing, frozen=True):
             stack += children.get(stamp, ())
         return found
 
-    def hanging(self) -> Mapping[Stamp, list[Stamp]]:
+    def children(self) -> Mapping[Stamp, list[Stamp]]:
         """Return the children of each element, in reverse display order."""
         entries: Any = self.entries
         found: dict[Stamp, list[Stamp]] = {}

@@ -59,31 +59,31 @@ class ProductDatabase(SequentialNode):
         """`NewProductCatalog`: an empty map, and the first database is the master."""
         if self.is_master:
             self.out.note("leads", EPOCH)
-        self.tell()
+        self.note_state()
 
     async def handle(self, sender: NodeId, message: Message) -> None:
         match message:
             case Put():
                 self.products[message.key] = message.product
-                self.wrote(sender, message)
+                self.acknowledge(sender, message)
             case Update(key=key):
                 if key in self.products:
                     self.products[key] = (key, *merged(self.products[key][1:], message.updates))
-                self.wrote(sender, message)
+                self.acknowledge(sender, message)
             case Find():
                 self.out.send(sender, Answer(message.msg_id, self.products.get(message.key)))
             case FindAll():
                 found = (product for product in self.products.values() if message.query in product[1].lower())
                 self.out.send(sender, Answer(message.msg_id, tuple(found)))
 
-    def wrote(self, sender: NodeId, message: Request) -> None:
+    def acknowledge(self, sender: NodeId, message: Request) -> None:
         """Reply to a write. The master also records the acknowledgment, with index 0 because there is no log."""
-        self.tell()
+        self.note_state()
         if self.is_master:
             self.out.note("acknowledged", 0, EPOCH, sender, message.msg_id)
         self.out.send(sender, Answer(message.msg_id))
 
-    def tell(self) -> None:
+    def note_state(self) -> None:
         self.out.note("state", str([self.products[key] for key in sorted(self.products)]), {})
 
 

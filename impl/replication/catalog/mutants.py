@@ -29,7 +29,7 @@ class ReplicaAccepts(Catalog):
             return
         command = as_command(sender, message)
         self.append((Entry(self.term, command),), out)
-        self.answer(self.log.last_index, self.term, command, Outcome(), out)
+        self.reply(self.log.last_index, self.term, command, Outcome(), out)
 
 
 class SilentProducts(Products):
@@ -77,7 +77,7 @@ class ReadsAskPrimary(Catalog):
 class UntidyProducts(Products):
     """A state machine that never removes words from its index."""
 
-    def strike(self, key: Value, product: Any) -> None:
+    def remove_from_index(self, key: Value, product: Any) -> None:
         """Do nothing."""
 
 

@@ -20,7 +20,7 @@ class Products(StateMachine):
         super().__init__(sessions_max)
         self.index: dict[str, set[Value]] = {}
 
-    def understands(self, action: str, argument: Value) -> bool:
+    def is_valid(self, action: str, argument: Value) -> bool:
         """Return whether the command is valid. `add` requires all fields."""
         match argument:
             case (str(), int(), int()):
@@ -34,7 +34,7 @@ class Products(StateMachine):
         super().load(image)
         self.index = {}
         for key, product in self.data.items():
-            self.enter(key, product)
+            self.add_to_index(key, product)
 
     # --- reads
 
@@ -58,12 +58,12 @@ class Products(StateMachine):
         key, changes = command.key, command.argument
         product = self.data.pop(key, None)
         if product is not None:
-            self.strike(key, product)
+            self.remove_from_index(key, product)
         elif command.action != "add":
             return self.miss()
         if command.action != "remove":
             self.data[key] = changes if product is None else merged(product, changes)
-            self.enter(key, self.data[key])
+            self.add_to_index(key, self.data[key])
         return None
 
     def miss(self) -> Value:
@@ -72,11 +72,11 @@ class Products(StateMachine):
 
     # --- the index
 
-    def enter(self, key: Value, product: Any) -> None:
+    def add_to_index(self, key: Value, product: Any) -> None:
         for word in product[0].lower().split():
             self.index.setdefault(word, set()).add(key)
 
-    def strike(self, key: Value, product: Any) -> None:
+    def remove_from_index(self, key: Value, product: Any) -> None:
         for word in product[0].lower().split():
             self.index[word].discard(key)
 

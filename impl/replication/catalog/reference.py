@@ -46,18 +46,18 @@ class Catalog(Raft):
         self.clock = context.clock
         self.synchronous: bool = context.settings["synchronous"]
         self.asked_ns: int | None = None
-        self.sure: tuple[int, int] | None = None
+        self.read_index: tuple[int, int] | None = None
         super().__init__(context)
-        self.handlers |= {Consult: self.on_consult, Answer: self.on_answer, NotLeader: self.on_refusal}
+        self.handlers |= {Consult: self.on_consult, Answer: self.on_read_index, NotLeader: self.on_refusal}
 
     def on_start(self, out: Outbox) -> None:
         super().on_start(out)
-        self.tell(out)
+        self.note_state(out)
         self.run_ahead(out)
 
     # --- the visible state
 
-    def tell(self, out: Outbox) -> None:
+    def note_state(self, out: Outbox) -> None:
         out.note("state", str(self.shown.listing()), {})
 
     def apply(self, index: int, entry: Entry, out: Outbox) -> None:
@@ -65,7 +65,7 @@ class Catalog(Raft):
         if self.synchronous:
             super().apply(index, entry, out)
             if entry.command is not None:
-                self.tell(out)
+                self.note_state(out)
         elif entry.command is not None:
             self.store.apply(index, entry.command)
 
@@ -75,7 +75,7 @@ class Catalog(Raft):
 
     def install(self, snapshot: Snapshot, out: Outbox) -> None:
         super().install(snapshot, out)
-        self.tell(out)
+        self.note_state(out)
         self.run_ahead(out)
 
     def fall_back(self, index: int) -> None:
@@ -103,9 +103,9 @@ class Catalog(Raft):
             if entry.command is None:
                 continue
             outcome = self.shown.apply(self.shown_index, entry.command)
-            self.tell(out)
+            self.note_state(out)
             if self.role == LEADER and entry.term == self.term:
-                self.answer(self.shown_index, entry.term, entry.command, outcome, out)
+                self.reply(self.shown_index, entry.term, entry.command, outcome, out)
 
     # --- reads
 
@@ -126,9 +126,9 @@ class Catalog(Raft):
         """
         if max_staleness_ns is None:
             return True
-        if self.sure is None or not self.synchronous:
+        if self.read_index is None or not self.synchronous:
             return False
-        index, since_ns = self.sure
+        index, since_ns = self.read_index
         return index <= self.last_applied and self.clock.monotonic_ns() - since_ns <= max_staleness_ns
 
     def ask_primary(self, max_age_ns: int, out: Outbox) -> None:
@@ -142,10 +142,10 @@ class Catalog(Raft):
         """Return the read index for a replica's request."""
         return read.log_index
 
-    def on_answer(self, sender: NodeId, message: Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+    def on_read_index(self, sender: NodeId, message: Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         """Record the read index that the primary returned."""
         if message.in_reply_to == self.asked_ns and isinstance(message.result, int):
-            self.sure = message.result, self.asked_ns
+            self.read_index = message.result, self.asked_ns
             self.asked_ns = None
 
     def on_refusal(self, sender: NodeId, message: NotLeader, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers

@@ -114,7 +114,7 @@ class UserDatabase(SequentialNode):
 
 
 class UserProfileSystem(SequentialClient):
-    """`UserProfileSystem`. Actions: put (argument: a value) and get; the key is a user and a field, such as "ann.city"."""
+    """`UserProfileSystem`. Actions: put (argument: a value) and get. A key is a user and a field: `ann.city`."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)

@@ -54,7 +54,7 @@ class ProfileNode:
     def on_start(self, out: Outbox) -> None:
         """Record the recovered profiles in the trace, and start anti-entropy at a random offset."""
         for entry in self.entries.values():
-            self.tell(entry.profile, out)
+            self.note_state(entry.profile, out)
         out.set_timer("anti-entropy", 1 + self.context.rng.below(self.period_ns))
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox) -> None:
@@ -69,7 +69,7 @@ class ProfileNode:
             case Summary():
                 self.on_summary(sender, message.users, out)
 
-    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         out.set_timer("anti-entropy", self.period_ns)
         self.repair(out)
 
@@ -78,10 +78,10 @@ class ProfileNode:
     def on_put(self, client: NodeId, request: Put, out: Outbox) -> None:
         """Apply a write once per request. It is replicated and acknowledged only after it is durable."""
         if not self.is_repeated(client, request):
-            profile = self.changed(self.profile(request.user), request)
-            self.keep(profile, out, request=(client, request.msg_id))
+            profile = self.apply_put(self.profile(request.user), request)
+            self.store(profile, out, request=(client, request.msg_id))
             out.sync()
-            self.tell(profile, out)
+            self.note_state(profile, out)
             for other in self.others:
                 out.send(other, Profiles((profile,)))
         out.send(client, Done(request.msg_id))
@@ -91,7 +91,7 @@ class ProfileNode:
         entry = self.entries.get(request.user)
         return entry is not None and dict(entry.requests).get(client, 0) >= request.msg_id
 
-    def changed(self, profile: Profile, request: Put) -> Profile:
+    def apply_put(self, profile: Profile, request: Put) -> Profile:
         """Return the profile with the request's field written."""
         fields = {field.name: field for field in profile.fields}
         fields[request.name] = Field(request.name, request.value, self.stamp(profile))
@@ -111,14 +111,14 @@ class ProfileNode:
             mine = self.profile(theirs.user)
             resolved = self.resolve(theirs, mine)
             if resolved != mine:
-                self.keep(resolved, out)
+                self.store(resolved, out)
                 updated.append(resolved)
             if resolved != theirs:
                 lacking.append(resolved)
         if updated:
             out.sync()
         for profile in updated:
-            self.tell(profile, out)
+            self.note_state(profile, out)
         if lacking and not message.is_answer:
             out.send(sender, Profiles(tuple(lacking), is_answer=True))
 
@@ -149,7 +149,7 @@ class ProfileNode:
         entry = self.entries.get(user)
         return Profile(user) if entry is None else entry.profile
 
-    def keep(self, profile: Profile, out: Outbox, *, request: tuple[NodeId, int] | None = None) -> None:
+    def store(self, profile: Profile, out: Outbox, *, request: tuple[NodeId, int] | None = None) -> None:
         """Write a profile to disk. The caller must sync before it becomes visible."""
         known = self.entries.get(profile.user)
         requests: Mapping[NodeId, int] = dict(known.requests) if known else {}
@@ -159,7 +159,7 @@ class ProfileNode:
         entry = self.entries[profile.user] = Entry(profile, tuple(requests.items()))
         out.store(profile.user, entry)
 
-    def tell(self, profile: Profile, out: Outbox) -> None:
+    def note_state(self, profile: Profile, out: Outbox) -> None:
         """Record the durable profile, and the writes that it includes, in the trace."""
         out.note("merged", tuple((profile.user, *stamp) for stamp in profile.stamps))
         out.note("state", profile.parts, {})

@@ -23,7 +23,7 @@ class CacheClient(SequentialClient):
         self.ttl_ns: int = context.settings["ttl_ns"]
         self.retry_ns: int = context.settings["retry_ns"]
         self.view: View = FIRST_VIEW
-        self.lives: dict[NodeId, int] = {}
+        self.incarnations: dict[NodeId, int] = {}
 
     async def perform(self, invocation: Invocation) -> tuple[Outcome, Value]:
         """Send the request to the key's shard, following redirects until it is executed."""
@@ -41,11 +41,11 @@ class CacheClient(SequentialClient):
             if not isinstance(reply, Elsewhere):
                 return ("ok", reply.value) if isinstance(reply, Held) else refusal(reply)
             self.view = max(self.view, reply.view)
-            self.lives[shard] = reply.life
+            self.incarnations[shard] = reply.life
             shard = reply.shard
 
     def request(self, invocation: Invocation, key: str, shard: NodeId) -> Addressed:
-        incarnation = self.lives.get(shard, 0)
+        incarnation = self.incarnations.get(shard, 0)
         match invocation.action:
             case "set":
                 return Set(0, key, self.view, incarnation, invocation.argument, self.ttl_ns)

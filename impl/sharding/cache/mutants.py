@@ -8,12 +8,12 @@ from zlib import crc32
 
 from ...mutants import mutants_in
 from ...node import NodeId, Outbox
+from .lru import LruStore
 from .placement import rendezvous
 from .reference import CacheNode
-from .shelf import Shelf
 
 
-class _OldestFirst(Shelf):
+class _OldestFirst(LruStore):
     """Ignores how recently entries were used."""
 
     def victim(self) -> str:
@@ -23,10 +23,10 @@ class _OldestFirst(Shelf):
 class EvictsOldest(CacheNode):
     """Evicts the oldest entry instead of the least recently used one."""
 
-    shelf: ClassVar = _OldestFirst
+    store_class: ClassVar = _OldestFirst
 
 
-class _Bottomless(Shelf):
+class _Unbounded(LruStore):
     """Has no capacity limit."""
 
     def is_full_for(self, key: str) -> bool:  # noqa: ARG002  # the deliberate bug
@@ -36,10 +36,10 @@ class _Bottomless(Shelf):
 class NoEviction(CacheNode):
     """Never evicts an entry."""
 
-    shelf: ClassVar = _Bottomless
+    store_class: ClassVar = _Unbounded
 
 
-class _Pushing(Shelf):
+class _EvictsEagerly(LruStore):
     """Evicts at capacity even if the key is already present."""
 
     def is_full_for(self, key: str) -> bool:  # noqa: ARG002  # the deliberate bug
@@ -49,10 +49,10 @@ class _Pushing(Shelf):
 class EvictsOnUpdate(CacheNode):
     """Evicts an entry when an existing key is updated."""
 
-    shelf: ClassVar = _Pushing
+    store_class: ClassVar = _EvictsEagerly
 
 
-class _Timeless(Shelf):
+class _NeverExpires(LruStore):
     """Never expires an entry."""
 
     def is_expired(self, expires_ns: int, now_ns: int) -> bool:  # noqa: ARG002  # the deliberate bug
@@ -62,7 +62,7 @@ class _Timeless(Shelf):
 class IgnoresTtl(CacheNode):
     """Serves expired values."""
 
-    shelf: ClassVar = _Timeless
+    store_class: ClassVar = _NeverExpires
 
 
 class ServesStaleAfterDelete(CacheNode):

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from typing import ClassVar
 
 from ...node import Context, Error, Message, NodeId, Outbox, Reply, Value
+from .lru import LruStore
 from .messages import (
     FIRST_VIEW,
     Activate,
@@ -30,7 +31,6 @@ from .messages import (
     View,
 )
 from .placement import rendezvous
-from .shelf import Shelf
 
 
 class CacheNode:
@@ -40,21 +40,21 @@ class CacheNode:
     `prepare_ns` (the retransmission interval).
     """
 
-    shelf: ClassVar[type[Shelf]] = Shelf
+    store_class: ClassVar[type[LruStore]] = LruStore
 
     def __init__(self, context: Context) -> None:
         self.context = context
         self.id = context.id
         self.nodes = context.peers
         self.prepare_ns: int = context.settings["prepare_ns"]
-        self.life: int = 1 + context.rng.below(1 << 62)
+        self.incarnation: int = 1 + context.rng.below(1 << 62)
         self.active: View = FIRST_VIEW
         self.promised: tuple[View, ...] = ()
         """The promised views after the active one. Any of them may already be active on other nodes."""
         if "views" in context.stored:
             self.active, self.promised = context.stored["views"]
-        self.shelf_of_mine = self.shelf(context.settings["capacity"])
-        self.answered: dict[NodeId, tuple[int, Value]] = {}
+        self.store = self.store_class(context.settings["capacity"])
+        self.last_results: dict[NodeId, tuple[int, Value]] = {}
         """The ID and result of each client's last executed request. A client has one outstanding request."""
         self.agreed: set[NodeId] = set()
         self.waiting: dict[NodeId, tuple[int, View]] = {}
@@ -79,7 +79,7 @@ class CacheNode:
             case Activate():
                 self.activate(message.view, out)
 
-    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one
+    def on_timer(self, name: str, out: Outbox) -> None:  # noqa: ARG002  # there is only one timer
         if self.promised:
             self.ask_others(out)
 
@@ -89,18 +89,18 @@ class CacheNode:
         """Execute a request at most once, if it is addressed to this view and incarnation."""
         if request.view > self.active:  # the client has learned that this view is active
             self.activate(request.view, out)
-        msg_id, value = self.answered.get(client, (0, None))
-        if not self.is_meant_for_me(request) or request.msg_id < msg_id:
+        msg_id, value = self.last_results.get(client, (0, None))
+        if not self.is_addressed_here(request) or request.msg_id < msg_id:
             out.send(client, self.elsewhere(request))
             return
         if request.msg_id > msg_id:
-            value = self.heed(request, out)
-            self.answered[client] = request.msg_id, value
+            value = self.execute(request, out)
+            self.last_results[client] = request.msg_id, value
         out.send(client, Held(request.msg_id, value))
 
-    def is_meant_for_me(self, request: Addressed) -> bool:
+    def is_addressed_here(self, request: Addressed) -> bool:
         """Return whether this node serves the key and the request has the current view and incarnation."""
-        return request.view == self.active and request.life == self.life and self.serves(request.key)
+        return request.view == self.active and request.life == self.incarnation and self.serves(request.key)
 
     def serves(self, key: str) -> bool:
         """Return whether the key belongs to this node in the active view and in all promised views."""
@@ -117,21 +117,21 @@ class CacheNode:
         """Return a rejection with the current view, incarnation and owner of the key."""
         shard = self.place(request.key, self.shards(self.active))
         code = Error.TEMPORARILY_UNAVAILABLE
-        return Elsewhere(request.msg_id, code, "ask again", view=self.active, life=self.life, shard=shard)
+        return Elsewhere(request.msg_id, code, "ask again", view=self.active, life=self.incarnation, shard=shard)
 
-    def heed(self, request: Addressed, out: Outbox) -> Value:
+    def execute(self, request: Addressed, out: Outbox) -> Value:
         now_ns = self.context.clock.monotonic_ns()
         match request:
             case Set(key=key, value=value, ttl_ns=ttl_ns):
-                self.shelf_of_mine.set(key, value, now_ns + ttl_ns, out)
+                self.store.set(key, value, now_ns + ttl_ns, out)
             case Delete(key=key):
                 self.forget(key, out)
             case Get(key=key):
-                return self.shelf_of_mine.get(key, now_ns, out)
+                return self.store.get(key, now_ns, out)
         return None
 
     def forget(self, key: str, out: Outbox) -> None:
-        self.shelf_of_mine.drop(key, out)
+        self.store.drop(key, out)
 
     # --- views
 
@@ -143,14 +143,14 @@ class CacheNode:
             known = (latest[0] + 1, self.id, max(1, min(request.shards, len(self.nodes))))
             self.waiting[client] = request.msg_id, known
             self.promise(known, out)
-        self.tell_who_waits(out)
+        self.reply_to_waiting(out)
 
     def promise(self, view: View, out: Outbox) -> None:
         """Stop serving the keys that `view` assigns to other nodes, and ask the others to do the same."""
         self.promised = (*self.promised, view)
-        self.keep_views(out)
-        for key in [key for key in self.shelf_of_mine.entries if not self.serves(key)]:
-            self.shelf_of_mine.drop(key, out)
+        self.persist_views(out)
+        for key in [key for key in self.store.entries if not self.serves(key)]:
+            self.store.drop(key, out)
         self.agreed = {self.id}
         self.ask_others(out)
 
@@ -197,15 +197,15 @@ class CacheNode:
             return
         self.active = view
         self.promised = tuple(later for later in self.promised if later > view)
-        self.keep_views(out)
-        self.tell_who_waits(out)
+        self.persist_views(out)
+        self.reply_to_waiting(out)
 
-    def keep_views(self, out: Outbox) -> None:
+    def persist_views(self, out: Outbox) -> None:
         """Persist the views, which are the node's only durable state."""
         out.store("views", (self.active, self.promised))
         out.sync()
 
-    def tell_who_waits(self, out: Outbox) -> None:
+    def reply_to_waiting(self, out: Outbox) -> None:
         """Reply to the clients whose view, or a later one, is active."""
         for client, (msg_id, view) in self.waiting.items():
             if view <= self.active:

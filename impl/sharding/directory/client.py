@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from ...consensus import messages as log
-from ...consensus.seeker import LeaderSeeker
+from ...consensus.retrying import RetryingClient
 from ...node import ClientOutbox, Context, Invocation, NodeId, Outcome, Reply, Request, Value
 from ...sequential import refusal
-from ..messages import Answer, Ask, Elsewhere, Moving, told
+from ..messages import Answer, Ask, Elsewhere, Moving, span_fields
 
 
-class DirectoryClient(LeaderSeeker):
+class DirectoryClient(RetryingClient):
     """Actions: get, put (argument: a value), move (argument: the target node).
 
     An operation fails, and may be retried, while its key is migrating.
@@ -22,12 +22,12 @@ class DirectoryClient(LeaderSeeker):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.id = context.id
-        self.keeper = self.target
+        self.directory_node = self.target
         self.writes = 0
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         self.writes += invocation.action == "put"
-        self.target = self.keeper
+        self.target = self.directory_node
         super().on_invoke(invocation, out)
 
     def first_request(self) -> Request:
@@ -38,13 +38,13 @@ class DirectoryClient(LeaderSeeker):
         """Contact the reported owner, or complete the operation."""
         match message:
             case log.Answer(result=(str(owner), int(epoch))):
-                self.keeper = sender
+                self.directory_node = sender
                 self.visit(owner, epoch, out)
             case Elsewhere():
                 self.visit(message.span.owner, message.span.epoch, out)
             case _:
                 self.end(out)
-                out.complete(*self.ending(message))
+                out.complete(*self.outcome_of(message))
 
     def visit(self, owner: NodeId, epoch: int, out: ClientOutbox) -> None:
         """Send the operation to a shard."""
@@ -61,18 +61,18 @@ class DirectoryClient(LeaderSeeker):
     def on_timer(self, name: str, out: ClientOutbox) -> None:
         """Look the key up again if a shard times out, because the key may have moved."""
         if isinstance(self.request, Ask):
-            self.target = self.keeper
+            self.target = self.directory_node
             self.ask(self.first_request(), out)
         else:
             super().on_timer(name, out)
 
-    def ending(self, reply: Reply) -> tuple[Outcome, Value]:
+    def outcome_of(self, reply: Reply) -> tuple[Outcome, Value]:
         """Return the outcome and result for a final reply."""
         match reply:
             case Answer():
                 return "ok", reply.result
             case Moving() if self.invocation.action == "move":
-                return "ok", told(reply.span)
+                return "ok", span_fields(reply.span)
             case Moving():
                 return "fail", "the key is changing hands; try again"
             case log.Answer():

@@ -10,15 +10,15 @@ from .reference import DirectoryNode, ValueShard
 class SingleCopy(DirectoryNode):
     """Stores the directory on a single node."""
 
-    def keepers(self, context: Context) -> tuple[NodeId, ...]:
+    def directory_nodes(self, context: Context) -> tuple[NodeId, ...]:
         return context.peers[:1]
 
 
 class Fenceless(ValueShard):
     """A shard that keeps serving keys during their migration."""
 
-    def may_answer(self, request: Ask, span: Span) -> bool:
-        return span in self.leaving.values() or super().may_answer(request, span)
+    def may_serve(self, request: Ask, span: Span) -> bool:
+        return span in self.leaving.values() or super().may_serve(request, span)
 
 
 class MovesWithoutFence(DirectoryNode):
@@ -27,7 +27,7 @@ class MovesWithoutFence(DirectoryNode):
     keys = Fenceless
 
 
-class Hasty(ValueShard):
+class DeletesEarly(ValueShard):
     """A shard that deletes a key as soon as it has sent it once."""
 
     def hand_over(self, out: Outbox) -> None:
@@ -39,7 +39,7 @@ class Hasty(ValueShard):
 class ForgetsTooEarly(DirectoryNode):
     """Deletes a migrating value before the new owner has acknowledged it."""
 
-    keys = Hasty
+    keys = DeletesEarly
 
 
 MUTANTS = (SingleCopy, MovesWithoutFence, ForgetsTooEarly)

@@ -25,7 +25,7 @@ from ..messages import Answer, Ask, Take, Taken
 class Places(StateMachine):
     """The directory's state machine: the owner and epoch of each key that has moved."""
 
-    def understands(self, action: str, argument: Value) -> bool:
+    def is_valid(self, action: str, argument: Value) -> bool:
         match argument:
             case (str(), int()):
                 return action == "place"
@@ -56,14 +56,14 @@ class Places(StateMachine):
 class ValueShard(ShardNode):
     """A shard that stores, with each value, the number of every client's last write, to detect duplicates."""
 
-    def answer(self, request: Ask, out: Outbox) -> Reply:
+    def serve(self, request: Ask, out: Outbox) -> Reply:
         """Serve a get, or a put whose argument is (value, client, the client's write number)."""
         match request.action, request.argument:
             case "get", None:
                 return Answer(request.msg_id, self.held.get(request.key, (None,))[0])
             case "put", (_, str(), int()):
                 if not self.is_done(request):
-                    self.keep(request, out)
+                    self.commit(request, out)
                 return Answer(request.msg_id)
         return Error(request.msg_id, Error.NOT_SUPPORTED, f"there is no {request.action} of {request.argument}")
 
@@ -99,25 +99,25 @@ class DirectoryNode(Raft):
     keys: ClassVar[type[ValueShard]] = ValueShard
 
     def __init__(self, context: Context) -> None:
-        super().__init__(replace(context, peers=self.keepers(context)))
+        super().__init__(replace(context, peers=self.directory_nodes(context)))
         self.retry_ns: int = context.settings["retry_ns"]
         self.shard = self.keys(context)
         self.first_places: dict[Value, Value] = {
             span.first: (span.owner, span.epoch) for span in self.shard.first_spans()
         }
-        self.told: dict[Value, Value] = {}
+        self.confirmed: dict[Value, Value] = {}
         self.handlers |= {Ask: self.shard.on_message, Take: self.on_take, Taken: self.shard.on_message}
-        self.handlers |= {log.Answer: self.on_told, log.NotLeader: self.on_refusal}
-        self.timers |= {"hand-over": self.shard.hand_over, "news": self.tell}
+        self.handlers |= {log.Answer: self.on_confirmed, log.NotLeader: self.on_refusal}
+        self.timers |= {"hand-over": self.shard.hand_over, "news": self.report_placements}
 
-    def keepers(self, context: Context) -> tuple[NodeId, ...]:
+    def directory_nodes(self, context: Context) -> tuple[NodeId, ...]:
         """Return the nodes that replicate the directory."""
         return context.peers[: context.settings["copies"]]
 
     def on_start(self, out: Outbox) -> None:
         super().on_start(out)
         self.shard.on_start(out)
-        self.tell(out)
+        self.report_placements(out)
 
     def look_up(self, read: PendingRead) -> Value:
         """Return the key's owner and epoch, or None if the key does not exist."""
@@ -127,23 +127,25 @@ class DirectoryNode(Raft):
 
     def on_take(self, giver: NodeId, offer: Take, out: Outbox) -> None:
         self.shard.on_take(giver, offer, out)
-        self.tell(out)
+        self.report_placements(out)
 
-    def tell(self, out: Outbox) -> None:
+    def report_placements(self, out: Outbox) -> None:
         """Report the keys that have moved here to the directory, and retry until it acknowledges them."""
         places = {span.first: (span.owner, span.epoch) for span in self.shard.map.spans if span.owner == self.id}
         unconfirmed = {
-            key: place for key, place in places.items() if place not in {self.first_places[key], self.told.get(key)}
+            key: place
+            for key, place in places.items()
+            if place not in {self.first_places[key], self.confirmed.get(key)}
         }
         for key, place in unconfirmed.items():
-            out.send(self.leader or self.rng.choice(self.founders), log.Write(0, "place", key, place))
+            out.send(self.leader or self.rng.choice(self.initial_members), log.Write(0, "place", key, place))
         if unconfirmed:
             out.set_timer("news", self.retry_ns)
 
-    def on_told(self, sender: NodeId, message: log.Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
+    def on_confirmed(self, sender: NodeId, message: log.Answer, out: Outbox) -> None:  # noqa: ARG002  # the signature of all handlers
         match message.result:
             case (key, place):
-                self.told[key] = place
+                self.confirmed[key] = place
 
     def on_refusal(self, sender: NodeId, message: log.NotLeader, out: Outbox) -> None:
         """Ignore a redirect. The next retry may reach the leader."""

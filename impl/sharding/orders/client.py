@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from ...node import Context, Error, Invocation, Outcome, Reply, Value
 from ...sequential import SequentialClient, refusal
-from ..messages import Answer, Ask, Elsewhere, Moving, told
+from ..messages import Answer, Ask, Elsewhere, Moving, span_fields
 from ..spans import SpanMap, first_spans
 
 
@@ -38,9 +38,9 @@ class OrderClient(SequentialClient):
                 return await self.scan(first, last)
             case "move", None, (int(first), int(last), str(to)):
                 reply = await self.ask(Ask(0, "move", first, (last, to)))
-                return ("ok", told(reply.span)) if isinstance(reply, Moving) else ending(reply)
+                return ("ok", span_fields(reply.span)) if isinstance(reply, Moving) else outcome_of(reply)
             case action, int(user), argument:
-                return ending(await self.ask(Ask(0, action, user, argument)))
+                return outcome_of(await self.ask(Ask(0, action, user, argument)))
         return "fail", f"there is no {invocation.action} of {invocation.key}"
 
     async def ask(self, request: Ask) -> Reply:
@@ -55,22 +55,22 @@ class OrderClient(SequentialClient):
     async def scan(self, first: int, last: int) -> tuple[Outcome, Value]:
         """Return the orders of a range of users, querying one shard at a time."""
         found: tuple[Value, ...] = ()
-        at, end = self.way(first, last)
+        at, end = self.scan_bounds(first, last)
         while at <= end:
             match reply := await self.ask(Ask(0, "range", at, (first, last))):
                 case Answer(result=(tuple(orders), int(reached))):
                     found += orders
                     at = reached + 1
                 case _:
-                    return ending(reply)
+                    return outcome_of(reply)
         return "ok", found
 
-    def way(self, first: int, last: int) -> tuple[int, int]:
+    def scan_bounds(self, first: int, last: int) -> tuple[int, int]:
         """Return the first and last user that a range query visits."""
         return first, last
 
 
-def ending(reply: Reply) -> tuple[Outcome, Value]:
+def outcome_of(reply: Reply) -> tuple[Outcome, Value]:
     """Return the outcome and result for a final reply."""
     match reply:
         case Answer():

@@ -38,8 +38,8 @@ class NoSync(OrderNode):
 class MovesWithoutFence(OrderNode):
     """Keeps serving users during their migration."""
 
-    def may_answer(self, request: Ask, span: Span) -> bool:
-        return span in self.leaving.values() or super().may_answer(request, span)
+    def may_serve(self, request: Ask, span: Span) -> bool:
+        return span in self.leaving.values() or super().may_serve(request, span)
 
 
 class BlocksWhileMoving(OrderNode):
@@ -52,7 +52,7 @@ class BlocksWhileMoving(OrderNode):
 class VisitsAll(OrderClient):
     """Scans all shards for every range query."""
 
-    def way(self, first: int, last: int) -> tuple[int, int]:  # noqa: ARG002  # the deliberate bug
+    def scan_bounds(self, first: int, last: int) -> tuple[int, int]:  # noqa: ARG002  # the deliberate bug
         return min(span.first for span in self.map.spans), max(span.last for span in self.map.spans)
 
 

@@ -19,7 +19,7 @@ Order: TypeAlias = tuple[str, int]
 class OrderNode(ShardNode):
     """A shard that stores, for each user in its ranges, a tuple of orders sorted by ID."""
 
-    def answer(self, request: Ask, out: Outbox) -> Reply:
+    def serve(self, request: Ask, out: Outbox) -> Reply:
         match request.action, request.argument:
             case "create", (str(order), int(amount)):
                 return self.create(request, (order, amount), out)
@@ -45,7 +45,7 @@ class OrderNode(ShardNode):
         """Store a new order. Reject an existing ID if the amount differs."""
         known = dict(self.orders_of(request.key)).get(order[0])
         if known is None:
-            self.keep(request, out)
+            self.commit(request, out)
         elif known != order[1]:
             return Error(request.msg_id, Error.KEY_ALREADY_EXISTS, f"there is another order {order[0]}")
         return Answer(request.msg_id)

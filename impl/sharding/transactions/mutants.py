@@ -22,7 +22,7 @@ class IgnoresOneVote(TransactionNode):
 class DecisionNotPersisted(TransactionNode):
     """The coordinator announces a commit without persisting it."""
 
-    def keep_decision(self, transaction: Transaction, out: Outbox) -> None:
+    def persist_decision(self, transaction: Transaction, out: Outbox) -> None:
         """Do nothing."""
 
 
@@ -45,14 +45,14 @@ class AbortsWhilePrepared(TransactionNode):
 class AcknowledgesBeforeSync(TransactionNode):
     """A participant acknowledges a commit before syncing it."""
 
-    def keep_conclusion(self, out: Outbox) -> None:
+    def persist_outcome(self, out: Outbox) -> None:
         """Do nothing."""
 
 
 class VoteNotPersisted(TransactionNode):
     """A participant votes yes before syncing its prepare record."""
 
-    def keep_vote(self, out: Outbox) -> None:
+    def persist_vote(self, out: Outbox) -> None:
         """Do nothing."""
 
 

@@ -82,12 +82,12 @@ class Participant:
         if is_free:
             self.prepared[transaction] = request
             out.store(f"prepared {transaction}", request)
-        self.keep_vote(out)
+        self.persist_vote(out)
         out.note("prepared", str(transaction), "yes" if is_free else "no")
         if not is_free:
             out.note("concluded", str(transaction), "abort")
 
-    def keep_vote(self, out: Outbox) -> None:
+    def persist_vote(self, out: Outbox) -> None:
         """Make the vote durable before it is sent."""
         out.sync()
 
@@ -133,9 +133,9 @@ class Participant:
                     self.rows[key] = value
                     out.store(("row", key), value)
         out.erase(f"prepared {request.transaction}")
-        self.keep_conclusion(out)
+        self.persist_outcome(out)
         out.note("concluded", str(request.transaction), decision)
 
-    def keep_conclusion(self, out: Outbox) -> None:
+    def persist_outcome(self, out: Outbox) -> None:
         """Make the outcome durable before the coordinator may forget its decision."""
         out.sync()

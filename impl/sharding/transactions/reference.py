@@ -66,7 +66,7 @@ class TransactionNode(Participant):
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
-        self.life: int = context.stored.get("life", 0) + 1
+        self.incarnation: int = context.stored.get("life", 0) + 1
         self.number = 0
         self.ballots: dict[Transaction, OpenVote] = {}
         self.committed: dict[Transaction, tuple[NodeId, ...]] = {
@@ -77,7 +77,7 @@ class TransactionNode(Participant):
 
     def on_start(self, out: Outbox) -> None:
         """Persist the new incarnation number before any transaction ID uses it."""
-        out.store("life", self.life)
+        out.store("life", self.incarnation)
         out.sync()
         super().on_start(out)
 
@@ -90,7 +90,7 @@ class TransactionNode(Participant):
             case Voted():
                 self.on_voted(sender, message, out)
             case Inquire():
-                self.tell(sender, message.transaction, out)
+                self.send_decision(sender, message.transaction, out)
             case Done():
                 self.on_done(sender, message.transaction, out)
             case _:
@@ -113,7 +113,7 @@ class TransactionNode(Participant):
     def on_begin(self, client: NodeId, request: Begin, out: Outbox) -> None:
         """Allocate a transaction ID, which expires if the client does not use it."""
         self.number += 1
-        transaction = Transaction(self.id, self.life, self.number)
+        transaction = Transaction(self.id, self.incarnation, self.number)
         self.ballots[transaction] = OpenVote(self.deadline_ns())
         out.send(client, Begun(request.msg_id, transaction))
 
@@ -149,7 +149,7 @@ class TransactionNode(Participant):
         """Count a vote, or resend the decision if there already is one."""
         ballot = self.ballots.get(vote.transaction)
         if ballot is None:
-            self.tell(participant, vote.transaction, out)
+            self.send_decision(participant, vote.transaction, out)
             return
         ballot.votes[participant] = vote.steps
         decision = self.decision(ballot)
@@ -171,30 +171,30 @@ class TransactionNode(Participant):
             return
         if decision == "commit":
             self.committed[transaction] = tuple(ballot.shares)
-            self.keep_decision(transaction, out)
+            self.persist_decision(transaction, out)
         out.note("concluded", str(transaction), decision)
         for participant in ballot.shares:
             out.send(participant, Decided(transaction, decision))
-        out.send(ballot.client, self.answer(ballot.request, ballot, decision))
+        out.send(ballot.client, self.client_reply(ballot.request, ballot, decision))
 
-    def keep_decision(self, transaction: Transaction, out: Outbox) -> None:
+    def persist_decision(self, transaction: Transaction, out: Outbox) -> None:
         """Make a commit durable before it is announced."""
         out.store(f"committed {transaction}", Committed(transaction, self.committed[transaction]))
         out.sync()
 
-    def answer(self, request: Execute, ballot: OpenVote, decision: Decision) -> Message:
+    def client_reply(self, request: Execute, ballot: OpenVote, decision: Decision) -> Message:
         """Return the client's reply: an error, or all steps in order with their read results."""
         if decision == "abort":
             return Error(request.msg_id, Error.TXN_CONFLICT, "aborted: keys are in use, or a shard did not vote")
         found = {shard: iter(steps or ()) for shard, steps in ballot.votes.items()}
         return Executed(request.msg_id, tuple(next(found[self.shard_of(step)]) for step in request.steps))
 
-    def tell(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
+    def send_decision(self, participant: NodeId, transaction: Transaction, out: Outbox) -> None:
         """Send the decision, if there is one. An unknown transaction was aborted or has finished everywhere."""
         if transaction not in self.ballots:
-            out.send(participant, Decided(transaction, self.recalled(transaction)))
+            out.send(participant, Decided(transaction, self.past_decision(transaction)))
 
-    def recalled(self, transaction: Transaction) -> Decision:
+    def past_decision(self, transaction: Transaction) -> Decision:
         """Return the decision on a transaction that is no longer open, presuming abort."""
         return "commit" if transaction in self.committed else "abort"
 

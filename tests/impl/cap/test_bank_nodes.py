@@ -51,8 +51,8 @@ def ledger() -> Ledger:
     ],
 )
 def test_only_transfers_that_make_sense_get_into_the_log(argument: Any, *, understood: bool) -> None:
-    assert ledger().understands("transfer", argument) is understood
-    assert not ledger().understands("put", argument)
+    assert ledger().is_valid("transfer", argument) is understood
+    assert not ledger().is_valid("put", argument)
 
 
 def test_a_transfer_is_made_whole_or_not_at_all() -> None:

@@ -136,7 +136,7 @@ def test_5_2_a_candidate_follows_the_leader_of_its_term() -> None:
 
 def test_5_2_after_the_smallest_timeout_it_waits_for_the_random_rest_of_its_own() -> None:
     node = started()
-    node.patience_ns = 170
+    node.election_timeout_ns = 170
     told(node, "n2", heartbeat(1))
     assert timed_out(node, "silence").effects == [Effect("set_timer", ("election", 20))]
     assert node.leader is None

@@ -127,7 +127,7 @@ def test_10_2_an_answer_to_a_later_message_answers_those_before() -> None:
     leader = streaming(window=2)
     told(leader, "c0", *writes(1, 2, 3))
     assert sent_to("n2", told(leader, "n2", Appended(1, True, 3, 0))) == [(3, 1)]
-    assert list(leader.progress["n2"].under_way) == [4]
+    assert list(leader.progress["n2"].in_flight) == [4]
 
 
 def test_10_2_a_follower_of_whom_nothing_is_known_gets_one_message_at_a_time() -> None:

@@ -246,8 +246,8 @@ def test_7_entries_that_a_snapshot_stands_for_agree_whatever_they_are() -> None:
 
 def test_7_a_candidate_is_measured_by_the_end_of_the_snapshot() -> None:
     node = started(stored={("ballot", 1): Ballot(1, 4, None), ("snapshot", 1): snapshot(9, 4)})
-    assert not node.is_as_fresh(RequestVote(5, 8, 4))
-    assert node.is_as_fresh(RequestVote(5, 9, 4))
+    assert not node.is_up_to_date(RequestVote(5, 8, 4))
+    assert node.is_up_to_date(RequestVote(5, 9, 4))
 
 
 def test_7_a_leader_goes_on_answering_its_clients_across_a_snapshot() -> None:

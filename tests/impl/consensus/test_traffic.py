@@ -30,7 +30,7 @@ class TakesEveryAnswerForNews(Raft):
         progress = self.progress.get(sender)
         if self.role == LEADER and progress is not None:
             progress.is_awaited = False
-            self.feed(sender, progress, out)
+            self.replicate_to(sender, progress, out)
 
 
 def repeated(kind: type[Raft], actions: tuple[str, ...]) -> Run:

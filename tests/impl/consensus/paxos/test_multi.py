@@ -214,7 +214,7 @@ def test_a_snapshot_takes_the_place_of_what_it_stands_for() -> None:
     told(node, "c0", write(8, 2))
     out = told(node, "n2", AcceptedAll(MINE, (2,), 0))
     assert notes(out, "compacted") == [(2, 0)]
-    assert (node.accepted, node.log, node.forgotten) == ({}, {}, 2)
+    assert (node.accepted, node.log, node.snapshot_slot) == ({}, {}, 2)
     ((_, answer),) = told(node, "n3", Fetch(1)).sent(Chosen)
     learner = MultiPaxos(context("n3"))
     assert notes(told(learner, "n1", answer), "installed") == [(2, 0)]

@@ -167,7 +167,7 @@ def test_a_refused_proposer_waits_longer_each_time_and_then_tries_above_what_ref
         out = told(node, "n2", Refused(node.current, (number, "n3")))
         assert out.sent(Message) == []
         assert names(out) == ["cancel_timer", "set_timer"]
-        waits.append(node.patience_ns)
+        waits.append(node.back_off_range_ns)
         assert timed_out(node, "back-off").sent(Prepare)[0] == ("n2", Prepare((number + 1, "n1")))
     assert waits == [20, 40, 80]
 

@@ -35,7 +35,7 @@ def stocked(*commands: tuple[str, str, Any]) -> Products:
     ],
 )
 def test_only_what_can_be_executed_gets_into_the_log(action: str, argument: Any, *, is_one: bool) -> None:
-    assert Products(10).understands(action, argument) is is_one
+    assert Products(10).is_valid(action, argument) is is_one
 
 
 def test_an_update_changes_the_fields_that_it_has() -> None:

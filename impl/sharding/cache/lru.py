@@ -5,7 +5,7 @@ from __future__ import annotations
 from ...node import Outbox, Value
 
 
-class Shelf:
+class LruStore:
     """The entries of a shard, least recently used first.
 
     Args:

@@ -8,7 +8,7 @@ from ..node import ClientOutbox, Context, Invocation, Message, NodeId, Reply, Re
 from .messages import NotLeader
 
 
-class LeaderSeeker(ABC):
+class RetryingClient(ABC):
     """A client that retries a request indefinitely with the same `msg_id`, so that the cluster executes it once.
 
     Settings: `retry_ns` (the timeout before trying the next node) and `heartbeat_ns` (the pause after a redirect that
@@ -28,7 +28,7 @@ class LeaderSeeker(ABC):
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         """Start with the invocation's node, or else with the last target."""
         self.invocation = invocation
-        self.turn_to(invocation.node or self.target)
+        self.set_target(invocation.node or self.target)
         self.ask(self.first_request(), out)
 
     @abstractmethod
@@ -51,13 +51,13 @@ class LeaderSeeker(ABC):
         out.send(self.target, self.request)
         out.set_timer("silence", self.retry_ns)
 
-    def turn_to(self, node: NodeId) -> None:
+    def set_target(self, node: NodeId) -> None:
         """Set the target node, which may have joined after the client started (thesis, 6.1)."""
         if node not in self.nodes:
             self.nodes.append(node)
         self.target = node
 
-    def turn_to_next(self) -> None:
+    def try_next_node(self) -> None:
         self.target = self.nodes[(self.nodes.index(self.target) + 1) % len(self.nodes)]
 
     def pause(self, out: ClientOutbox) -> None:
@@ -72,12 +72,12 @@ class LeaderSeeker(ABC):
         if self.request is None:
             return
         if name == "silence":
-            self.was_silent(self.request)
-        self.turn_to_next()
+            self.on_timeout(self.request)
+        self.try_next_node()
         self.hints_left = len(self.nodes)
         self.send(out)
 
-    def was_silent(self, request: Request) -> None:  # noqa: B027  # an optional hook
+    def on_timeout(self, request: Request) -> None:  # noqa: B027  # an optional hook
         """Handle the timeout of one attempt."""
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox) -> None:
@@ -95,7 +95,7 @@ class LeaderSeeker(ABC):
             self.pause(out)
             return
         self.hints_left -= 1
-        self.turn_to(leader)
+        self.set_target(leader)
         self.send(out)
 
     @abstractmethod
