@@ -55,5 +55,5 @@ def test_the_plans_make_sense_and_differ_in_their_sides() -> None:
 
 
 def test_a_system_that_names_no_experiment_has_none() -> None:
-    with pytest.raises(UsageError, match="chat has no experiment"):
+    with pytest.raises(UsageError, match="chat has no partition experiment"):
         experiment_plan(replace(SYSTEM, experiment=None), seed=0)

@@ -221,12 +221,12 @@ def test_a_fault_that_changed_no_reading_has_not_fired(harmless: Fault) -> None:
 @pytest.mark.parametrize(
     ("how", "complaint"),
     [
-        ({"fault": "clock-offset"}, "0 is no jump"),
-        ({"fault": "clock-step"}, "0 is no jump"),
-        ({"fault": "clock-strobe", "count": 5}, "0 is no jump"),
-        ({"fault": "clock-strobe", "amount_ns": 5}, "`count` times a second, at least once"),
-        ({"fault": "clock-drift"}, "a clock of rate 1 is right"),
-        ({"fault": "clock-drift", "rate": -1.0}, "a clock of rate 1 is right"),
+        ({"fault": "clock-offset"}, "needs a nonzero `amount_ns`"),
+        ({"fault": "clock-step"}, "needs a nonzero `amount_ns`"),
+        ({"fault": "clock-strobe", "count": 5}, "needs a nonzero `amount_ns`"),
+        ({"fault": "clock-strobe", "amount_ns": 5}, "`count` of at least 1 jump per second"),
+        ({"fault": "clock-drift"}, "1 means no drift"),
+        ({"fault": "clock-drift", "rate": -1.0}, "1 means no drift"),
     ],
 )
 def test_a_fault_on_clocks_that_makes_no_sense_is_a_usage_error(how: dict[str, Any], complaint: str) -> None:

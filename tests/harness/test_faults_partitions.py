@@ -338,14 +338,14 @@ def test_a_cluster_of_few_nodes_gets_the_shapes_that_it_can_have(size: int) -> N
 @pytest.mark.parametrize(
     ("how", "complaint"),
     [
-        ({"cut": ("n1>n2",), "sides": (("n1",),)}, "either sides or a `cut`"),
-        ({"cut": ("n1>n2",), "one_way": True}, "either sides or a `cut`"),
-        ({"cut": ("n1-n2",)}, "cuts 'n1-n2'; a link is written 'n1>n2'"),
+        ({"cut": ("n1>n2",), "sides": (("n1",),)}, "cannot combine a `cut` with `sides`"),
+        ({"cut": ("n1>n2",), "one_way": True}, "cannot combine a `cut` with `sides`"),
+        ({"cut": ("n1-n2",)}, "cuts 'n1-n2'; write a link as 'n1>n2'"),
         ({"cut": ("n1>n1",)}, "cuts 'n1>n1'"),
         ({"cut": ("leader>n1",)}, "cuts 'leader>n1'"),
         ({"cut": ("n1>n7",)}, "hits 'n7'; the nodes are n1, n2"),
-        ({"sides": (("n1",),), "mode": "slow"}, "how late"),
-        ({"sides": (("n1",),), "amount_ns": MS}, "how late"),
+        ({"sides": (("n1",),), "mode": "slow"}, "if and only if its mode is slow"),
+        ({"sides": (("n1",),), "amount_ns": MS}, "if and only if its mode is slow"),
     ],
 )
 def test_a_partition_that_makes_no_sense_is_a_usage_error(how: dict[str, Any], complaint: str) -> None:

@@ -77,7 +77,7 @@ def complaint(system: System, plan: Plan = PLAN) -> str:
 
 # --- strict fences
 
-CLOCK, DICE, TIMERS, SENDING = "context.clock", "context.dice", "timers", "out.send"
+CLOCK, DICE, TIMERS, SENDING = "context.clock", "context.rng", "timers", "out.send"
 STEPS = "timers; a handler is one atomic step"
 
 SOURCES = [
@@ -136,7 +136,7 @@ def test_whoever_is_caught_at_what_can_be_answered_hears_of_virtual_fences(
     source: str, called: str, instead: str
 ) -> None:
     assert complaint(doing(source)) == (
-        f"{called} is called at node.py:17; use {instead} instead (or let it be answered virtually: --fences virtual)"
+        f"{called} is called at node.py:17; use {instead} instead (or simulate the call with --determinism virtual)"
     )
 
 

@@ -87,9 +87,9 @@ def test_delays_ascend_between_their_bounds(shape: str) -> None:
 @pytest.mark.parametrize(
     ("delay", "complaint"),
     [
-        (Delay(shape="square"), "no delay of shape 'square'"),
+        (Delay(shape="square"), "unknown delay shape 'square'"),
         (Delay(min_ns=-1), "negative"),
-        (Delay(min_ns=2, max_ns=1), "cannot be at least 2"),
+        (Delay(min_ns=2, max_ns=1), r"max_ns \(1\) is less than its min_ns \(2\)"),
     ],
 )
 def test_a_delay_that_makes_no_sense_is_a_usage_error(delay: Delay, complaint: str) -> None:

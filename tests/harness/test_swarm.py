@@ -250,7 +250,7 @@ def test_a_system_may_ask_for_a_timeout_and_a_time_to_recover() -> None:
         ({"variant": "as-written"}, "no variant"),
         ({"mutants": ("never",)}, "no mutant"),
         ({"profile": "sunshine"}, "no fault or profile 'sunshine'"),
-        ({"nodes": 0}, "one at least"),
+        ({"nodes": 0}, "nodes must be at least 1, got 0"),
     ],
 )
 def test_what_does_not_exist_is_a_usage_error(asked: dict[str, Any], complaint: str) -> None:

@@ -52,7 +52,7 @@ def test_two_mutants_of_one_part_are_combined() -> None:
     ("names", "complaint"),
     [
         (("never",), "toy reference has no mutant 'never'; it has doubles, forgets, shouts, stranger"),
-        (("stranger",), "Stranger derives neither from the node class"),
+        (("stranger",), "Stranger must subclass the node class"),
     ],
 )
 def test_a_mutant_that_is_none_is_a_usage_error(names: tuple[str, ...], complaint: str) -> None:
@@ -65,7 +65,7 @@ def test_a_mutant_of_a_part_that_is_no_class_cannot_replace_it() -> None:
         return toys.Counter(context)
 
     factory = replace(COUNTERS.variants["reference"], nodes=make)
-    with pytest.raises(UsageError, match="derives neither"):
+    with pytest.raises(UsageError, match="must subclass"):
         replace(COUNTERS, variants={"reference": factory}).variant("reference", ("forgets",))
 
 
