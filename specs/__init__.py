@@ -1,1 +1,1 @@
-"""The law: models of objects, and what it means to behave like one."""
+"""Specifications: models of objects, consistency models, protocols and trace mappings."""

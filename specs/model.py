@@ -1,7 +1,7 @@
-"""The contract of a sequential specification: what an object may answer, one call at a time.
+"""The interface of a model: a sequential specification of an object.
 
-A model is the smallest honest program. It never sees a result: it yields every next state with the result that goes with
-it, and the checker compares. So a model written without a thought for crashes is right about them.
+A model needs only the three members of `Model`. Its `step` yields every possible next state with the corresponding result,
+and the checker compares these with the history. So a model does not have to handle crashes or timeouts.
 
     class Counter:
         actions = frozenset({"add", "read"})
@@ -15,11 +15,15 @@ it, and the checker compares. So a model written without a thought for crashes i
                     yield state + call.argument, None
                 case "read":
                     yield state, state
+
+The optional members are declared in five protocols: `ModelSetup`, `ResultRules`, `ExplanationHints`, `SearchHints` and
+`BuiltinHints`. A model may define any subset of them, and does not inherit from the protocols. Other modules read optional
+members only through the accessors below, which apply the defaults, the old names and the inheritance rules.
 """
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from typing import Any, Final, NamedTuple, Protocol, TypeVar
 
 import msgspec
@@ -27,18 +31,29 @@ import msgspec
 from ..histories.event import MISSING, Missing, Process
 from ..histories.history import History
 from ..histories.values import Value
+from .renamed import member_name
 
 S = TypeVar("S", bound=Hashable)
 
+OLD_NAMES: Final[Mapping[str, str]] = {
+    "state_after": "leaves",
+    "states_before": "meets",
+    "as_deque": "as_row",
+    "for_history": "knowing",
+    "with_initial": "starting",
+    "validate": "examine",
+}
+"""The former name of each renamed optional member. Both names work."""
+
 
 class Call(msgspec.Struct, frozen=True, gc=False):
-    """What a client asked for.
+    """A client's request, as a model sees it.
 
     Attributes:
-        action: one of the model's actions.
-        key: the object, or None where there is only one.
-        argument: as the client sent it.
-        process: the caller, for models that set `by_process`; None otherwise.
+        action: One of the model's actions.
+        key: The object that is addressed, or None if there is only one.
+        argument: The argument that the client sent.
+        process: The caller if the model sets `by_process`, otherwise None.
     """
 
     action: str
@@ -48,14 +63,14 @@ class Call(msgspec.Struct, frozen=True, gc=False):
 
 
 class ActsAs(NamedTuple):
-    """What kind of object a model is, so that its histories can be decided without a search.
+    """A declaration that a model is a standard data type, so that a monitor can check it without a search.
 
     Attributes:
-        kind: its name, such as `register`; `checkers/linearizability/monitors/` has them all.
-        words: for each action, what that kind of object calls it.
-        start: the value that is there at first.
-        size: how much there is room for, where that is limited.
-        otherwise: what it is in a history to which this does not apply.
+        kind: The data type, such as `register`; see `checkers/linearizability/monitors/`.
+        words: The monitor's name for each action of the model.
+        start: The initial value.
+        size: The capacity, or 0 if it is unlimited.
+        otherwise: The declaration to try if this one does not apply to a history.
     """
 
     kind: str
@@ -66,14 +81,14 @@ class ActsAs(NamedTuple):
 
 
 class Touch(msgspec.Struct, frozen=True, gc=False):
-    """What an operation did to one cell of an object, if it took effect.
+    """The access of an operation to one register of an object, assuming that the operation took effect.
 
     Attributes:
-        cell: which; None where there is one.
-        found: what the cell held before; MISSING where the operation does not tell.
-        left: what it wrote; MISSING for nothing.
-        appends: whether that is a string which it added to the end of what was there.
-        missed: what the cell did not hold, as a cas tells that was refused.
+        cell: The register, or None if there is only one.
+        found: The value before the operation, or MISSING if the operation does not reveal it.
+        left: The value written, or MISSING if nothing was written.
+        appends: Whether `left` is a string that was appended to the previous value.
+        missed: A value that the register did not hold, as a failed compare-and-set shows.
     """
 
     cell: Value = None
@@ -84,16 +99,17 @@ class Touch(msgspec.Struct, frozen=True, gc=False):
 
 
 NEVER_SO: Final = Touch(found=None, missed=None)
-"""Of an answer that the object gives in no state."""
+"""An unsatisfiable `Touch`, for a result that is impossible in every state."""
 
 
 class Shift(NamedTuple):
-    """What an operation did to one sum of an object, if it took effect. Sums are counted from what they were at first.
+    """The effect of an operation on one sum of an object. Sums are relative to their initial values.
 
     Attributes:
-        place: which, from 0.
-        added: what it added.
-        least, most: between what the sum was before; None where the operation does not tell.
+        place: The index of the sum.
+        added: The amount added.
+        least: A lower bound on the sum before the operation, or None.
+        most: An upper bound on the sum before the operation, or None.
     """
 
     place: int = 0
@@ -103,17 +119,19 @@ class Shift(NamedTuple):
 
 
 NO_SUCH_SUM: Final = Shift(least=1, most=0)
-"""Of an answer that the object gives in no state."""
+"""An unsatisfiable `Shift`, for a result that is impossible in every state."""
 
 
-class AsRow(NamedTuple):
-    """A container as a row that is empty at first. Actions that are acknowledged add an element, `peek` shows one, others take one.
+class DequeShape(NamedTuple):
+    """A description of a container as an initially empty deque.
+
+    Actions listed in `acknowledgements` add an element, `peek` returns one, and all others remove one.
 
     Attributes:
-        ends: for each action, at which end: 0 or 1.
-        room: for how many elements; 0 for any number.
-        reach: of how many elements at its end a take gets one.
-        waits: whether a take waits for an element, and so never finds none.
+        ends: The end at which each action operates: 0 or 1.
+        room: The capacity, or 0 if it is unlimited.
+        reach: A removal returns one of this many elements at its end.
+        waits: Whether a removal blocks while the container is empty.
     """
 
     ends: Mapping[str, int]
@@ -122,89 +140,294 @@ class AsRow(NamedTuple):
     waits: bool = False
 
 
+AsRow = DequeShape
+
+
 class Model(Protocol[S]):
-    """A sequential specification.
+    """A sequential specification of an object.
 
-    `actions` are all that it understands; any other action is a `UsageError`. `step` yields every next state together
-    with its result, and nothing where the call is impossible. States are hashable; a state that holds values of a
-    history should compare them with `histories.values.same`.
+    States must be hashable. A state that contains values from a history should compare them with `histories.values.same`.
 
-    Optional members, looked up by name:
+    A model may also define any of these optional members. The protocols in `upheld.specs.model` document them.
 
-    - `accepts(state, call, result) -> Iterable[S]`: in place of `step` where results cannot be enumerated; `result` is
-      MISSING for an operation whose result nobody knows: every state that some result leads to;
-    - `steps_tell = True`: there is `accepts`, and `step` yields what is to be answered nevertheless, for a reader's eyes;
-    - `is_pure(call, result) -> bool`: with this result there is no state in which the call is possible and changes it
-      (reads, a cas that failed, a dequeue that found nothing). It must hold for *every* state;
-    - `shard(call) -> Value`: calls of different shards never touch each other's state; by default `call.key`;
-    - `acknowledgements: Mapping[str, Value]`: the result that an ok completion stands for when it says nothing, or only
-      repeats its argument (Jepsen writes down an ok write so); an action that is not in it must say its result;
-    - `explain(state, call) -> str`: `would have answered R`, for a reader's eyes;
-    - `puts(call) -> Iterable[Value]` and `shows(call, result) -> Iterable[Value]`: the values that a call puts into the
-      object, and those in an answer that somebody must have put there; a story shows who did;
-    - `is_cell = True`: the state is the value that the object holds, as `shows` and `puts` tell of it, so that it may begin with
-      any; `appends` are the actions that put their argument, a string, at its end;
-    - `may_begin(told) -> Iterable[S]`: for an object that is no cell: states in which it may have begun, by all that was asked
-      and answered, in the order in which it ended;
-    - `adds_up = True`: every update counts in what is read later, so that a story cannot do without it;
-    - `examine(call)`: raises `MalformedHistory` where the argument is none that the action takes;
-    - `acts_as: ActsAs | None`: the kind of object that it is, where it is one that is decided without a search; it is asked of
-      the very class of the model, since one that is derived from it may do anything;
-    - `leaves(call, result) -> Iterable[S]`: the one state that follows on this answer whatever was before, or none; a search for what is
-      wrong can start there. Where no answer does that, `meets(call, result) -> Iterable[S]`: all states in which it is given, or
-      none where they are too many;
-    - `touches(call, result) -> Iterable[Touch]`, with `cells_start`, what cells hold at first: the cells that are read or written.
-      Or `as_row: AsRow | None`. With one of these an order is repaired, which copes with many more clients than a search.
-      They may allow more than `step` does, and never less. These, `leaves` and `meets` are not inherited, either;
-    - of shipped models alone: `tells_all = False` where they do allow more; `cells_room`, where only the cells are kept that were
-      used last; and `shifts(call, result) -> Iterable[Shift]`, by which sums are searched in the native core, with `sums`:
-      what each is called, and was at first;
-    - `together(state, calls) -> Iterable[tuple[S, Sequence[Value]]]`: what two or more calls do and answer that take effect as
-      one; set-linearizability alone asks for it;
-    - `by_process = True`: `call.process` is needed (a mutex knows its holder);
-    - `name: str`: what it is called; by default the name of its class;
-    - `starting(value) -> Model`: the same model with `value` for the `initial` of a history's header, or itself where it
-      was told how to start;
-    - `knowing(history) -> Model`: the same model with what it learns from the whole history before it is judged, such as
-      which objects are independent in it.
+    - `ModelSetup`: `name`, `acknowledgements`, `by_process`, `shard`, `validate`, `with_initial`, `for_history`
+    - `ResultRules`: `accepts`, `steps_tell`, `is_pure`, `together`
+    - `ExplanationHints`: `explain`, `puts`, `shows`, `is_cell`, `appends`, `adds_up`, `may_begin`
+    - `SearchHints`: `acts_as`, `state_after`, `states_before`, `touches`, `cells_start`, `as_deque`
+
+    The former names `examine`, `starting`, `knowing`, `leaves`, `meets` and `as_row` still work.
     """
 
     @property
     def actions(self) -> frozenset[str]:
-        """All actions that this model understands."""
+        """The actions of this model. Any other action in a history is a `UsageError`."""
         ...
 
     def initial(self) -> S:
-        """The state before anything happened."""
+        """Return the initial state."""
         ...
 
     def step(self, state: S, call: Call) -> Iterable[tuple[S, Value]]:
-        """Every next state with its result; none: not possible here."""
+        """Yield every possible next state with its result, or nothing if `call` is impossible in `state`."""
         ...
 
 
+class ModelSetup(Protocol):
+    """Optional members that say how a history is turned into calls and objects.
+
+    Attributes:
+        name: The model's name. Default: the name of its class.
+        acknowledgements: By action, the result implied by an ok completion that has no value or only repeats the argument,
+            as Jepsen's ok writes do. Other actions must record their result.
+        by_process: Whether the model needs `call.process`, as a mutex with an owner does.
+    """
+
+    name: str
+    acknowledgements: Mapping[str, Value]
+    by_process: bool
+
+    def shard(self, call: Call) -> Value:
+        """Return the independent object that `call` addresses. Default: `call.key`."""
+        ...
+
+    def validate(self, call: Call) -> None:
+        """Raise `MalformedHistory` if the argument is invalid for the action."""
+        ...
+
+    def with_initial(self, value: Value) -> Model[Any]:
+        """Return the model for a header whose `initial` is `value`, or `self` if it already has an initial value."""
+        ...
+
+    def for_history(self, history: History) -> Model[Any]:
+        """Return the model specialized to a whole history, for example to the objects that are independent in it."""
+        ...
+
+
+class ResultRules(Protocol[S]):
+    """Optional members that refine the relation between calls and results.
+
+    Attributes:
+        steps_tell: Whether explanations may quote the results of `step` although the model has `accepts`.
+    """
+
+    steps_tell: bool
+
+    def accepts(self, state: S, call: Call, result: Value | Missing) -> Iterable[S]:
+        """Yield the next states for a given result. This replaces `step` if the results cannot be enumerated.
+
+        `result` is MISSING for a pending operation; then yield every state that some result leads to.
+        """
+        ...
+
+    def is_pure(self, call: Call, result: Value) -> bool:
+        """Return whether `call` with this result leaves *every* state unchanged, as a read or a failed cas does."""
+        ...
+
+    def together(self, state: S, calls: Sequence[Call]) -> Iterable[tuple[S, Sequence[Value]]]:
+        """Yield the next states and results of two or more simultaneous calls. Only set-linearizability uses this."""
+        ...
+
+
+class ExplanationHints(Protocol[S]):
+    """Optional members that improve counterexamples and their explanations.
+
+    Attributes:
+        is_cell: Whether the state is the value that `puts` and `shows` report, so that any value could be the initial state.
+        appends: The actions that append their argument, a string, to that value.
+        adds_up: Whether every update affects all later reads, so that a counterexample cannot omit it.
+    """
+
+    is_cell: bool
+    appends: Collection[str]
+    adds_up: bool
+
+    def explain(self, state: S, call: Call) -> str:
+        """Describe `state` for the user, as in `the register holds 7`."""
+        ...
+
+    def puts(self, call: Call) -> Iterable[Value]:
+        """Return the values that `call` stores in the object."""
+        ...
+
+    def shows(self, call: Call, result: Value) -> Iterable[Value]:
+        """Return the values in `result` that some operation must have stored."""
+        ...
+
+    def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]], /) -> Iterable[S]:
+        """Yield plausible initial states, given all calls and results in completion order. Not needed with `is_cell`."""
+        ...
+
+
+class SearchHints(Protocol[S]):
+    """Optional members that enable faster strategies.
+
+    Verdicts depend on these, and a subclass may change `step` arbitrarily. So a user's model does not inherit them: they
+    count only if its own class defines them.
+
+    `touches` and `as_deque` enable order repair, which handles many more clients than a search. They may allow more
+    behavior than `step` does, but never less.
+
+    Attributes:
+        acts_as: The standard data type that the model implements, if a monitor can check it.
+        cells_start: The initial value of the registers in `touches`.
+        as_deque: The model's description as a deque, if it is a container.
+    """
+
+    acts_as: ActsAs | None
+    cells_start: Value
+    as_deque: DequeShape | None
+
+    def state_after(self, call: Call, result: Value) -> Iterable[S]:
+        """Yield the state after the operation if its result determines it. A search for a violation can start there."""
+        ...
+
+    def states_before(self, call: Call, result: Value) -> Iterable[S]:
+        """Yield every state in which `call` can return `result`, or nothing if there are too many.
+
+        This is the alternative to `state_after` for models in which no result determines the state.
+        """
+        ...
+
+    def touches(self, call: Call, result: Value | Missing) -> Iterable[Touch]:
+        """Yield the registers that the operation reads or writes."""
+        ...
+
+
+class BuiltinHints(Protocol):
+    """Optional members that are reserved for built-in models.
+
+    Attributes:
+        tells_all: False if `touches` or `as_deque` allows more behavior than `step`.
+        cells_room: The number of most recently used registers that are retained, or 0 for all.
+        sums: The name and initial value of each sum in `shifts`.
+    """
+
+    tells_all: bool
+    cells_room: int
+    sums: Sequence[tuple[str, int]]
+
+    def shifts(self, call: Call, result: Value | Missing) -> Iterable[Shift]:
+        """Yield the operation's effects on the sums, for the beam search in the Rust core."""
+        ...
+
+
+def is_shipped(model: Model[Any]) -> bool:
+    """Return whether `model` is an instance of a built-in class, and not of a user's subclass."""
+    return type(model).__module__.startswith(f"{__package__}.objects")
+
+
+_BOTH_NAMES: Final = {name: pair for pair in OLD_NAMES.items() for name in pair}
+
+
+def _defined_name(model: Model[Any], name: str) -> str:
+    return member_name(model, *_BOTH_NAMES[name]) if name in _BOTH_NAMES else name
+
+
+def member(model: Model[Any], name: str) -> Any:
+    """Return a member of `SearchHints` or `BuiltinHints`, or None if it is absent or a user's class only inherits it."""
+    name = _defined_name(model, name)
+    return getattr(model, name, None) if is_shipped(model) or name in vars(type(model)) else None
+
+
+# Accessors. A `get_...` function returns the bound method, or None if the model does not have it.
+
+# --- ModelSetup
+
+
+def model_name(model: Model[Any]) -> str:
+    name: str = getattr(model, "name", type(model).__name__)
+    return name
+
+
 def acknowledgements(model: Model[Any]) -> Mapping[str, Value]:
-    """What this model reads into an ok completion that says nothing of its own, by action."""
-    found: Mapping[str, Value] = getattr(model, "acknowledgements", {})
-    return found
+    """Return, by action, the result implied by an ok completion that has no value of its own."""
+    results: Mapping[str, Value] = getattr(model, "acknowledgements", {})
+    return results
+
+
+def is_by_process(model: Model[Any]) -> bool:
+    return bool(getattr(model, "by_process", False))
+
+
+def get_shard(model: Model[Any]) -> Callable[[Call], Value] | None:
+    return getattr(model, "shard", None)
+
+
+def shard_of(model: Model[Any], call: Call) -> Value:
+    """Return the independent object that `call` addresses."""
+    shard = getattr(model, "shard", None)
+    key: Value = shard(call) if shard is not None else call.key
+    return key
+
+
+def get_validate(model: Model[Any]) -> Callable[[Call], None] | None:
+    return getattr(model, _defined_name(model, "validate"), None)
+
+
+def get_with_initial(model: Model[Any]) -> Callable[[Value], Model[Any]] | None:
+    return getattr(model, _defined_name(model, "with_initial"), None)
+
+
+def get_for_history(model: Model[Any]) -> Callable[[History], Model[Any]] | None:
+    return getattr(model, _defined_name(model, "for_history"), None)
+
+
+def started(model: Model[Any], history: History) -> Model[Any]:
+    """Return the model set up for `history`: apply `with_initial` to the header's initial value, then `for_history`."""
+    initial = history.header.initial
+    if not isinstance(initial, Missing) and (with_initial := get_with_initial(model)) is not None:
+        model = with_initial(initial)
+    for_history = get_for_history(model)
+    return model if for_history is None else for_history(history)
+
+
+# --- ResultRules
+
+
+def get_accepts(model: Model[Any]) -> Callable[[Any, Call, Value | Missing], Iterable[Any]] | None:
+    return getattr(model, "accepts", None)
+
+
+def steps_tell(model: Model[Any]) -> bool:
+    """Return whether explanations may quote the results of `step` although the model has `accepts`."""
+    return bool(getattr(model, "steps_tell", False))
+
+
+def get_is_pure(model: Model[Any]) -> Callable[[Call, Value], bool] | None:
+    return getattr(model, "is_pure", None)
 
 
 def is_pure(model: Model[Any], call: Call, result: Value) -> bool:
-    """Whether, with this result, no state in which the call is possible changes; False where the model does not say."""
+    """Return whether the model declares that `call` with this result leaves every state unchanged."""
     rule = getattr(model, "is_pure", None)
     return bool(rule(call, result)) if rule is not None else False
 
 
+def get_together(model: Model[Any]) -> Callable[[Any, Sequence[Call]], Iterable[tuple[Any, Sequence[Value]]]] | None:
+    return getattr(model, "together", None)
+
+
+# --- ExplanationHints
+
+
+def get_explain(model: Model[Any]) -> Callable[[Any, Call], str] | None:
+    return getattr(model, "explain", None)
+
+
+def get_puts(model: Model[Any]) -> Callable[[Call], Iterable[Value]] | None:
+    return getattr(model, "puts", None)
+
+
 def put_by(model: Model[Any], call: Call) -> tuple[Value, ...]:
-    """The values that a call puts into the object: by default its argument, or the elements of it."""
-    rule = getattr(model, "puts", None)
-    return _values(call.argument) if rule is None else tuple(rule(call))
+    """Return the values that `call` stores. Default: its argument and the argument's elements."""
+    puts = getattr(model, "puts", None)
+    return _values(call.argument) if puts is None else tuple(puts(call))
 
 
 def shown_by(model: Model[Any], call: Call, result: Value) -> tuple[Value, ...]:
-    """The values in an answer that somebody must have put there: by default the answer, or the elements of it."""
-    rule = getattr(model, "shows", None)
-    return _values(result) if rule is None else tuple(rule(call, result))
+    """Return the values in `result` that some operation must have stored. Default: the result and its elements."""
+    shows = getattr(model, "shows", None)
+    return _values(result) if shows is None else tuple(shows(call, result))
 
 
 def _values(value: Value) -> tuple[Value, ...]:
@@ -212,39 +435,77 @@ def _values(value: Value) -> tuple[Value, ...]:
     return tuple(each for each in (value, *inner) if not isinstance(each, bool | None))
 
 
-def model_name(model: Model[Any]) -> str:
-    """What the model is called."""
-    found: str = getattr(model, "name", type(model).__name__)
-    return found
+def is_cell(model: Model[Any]) -> bool:
+    """Return whether the model's state is the single value that the object holds."""
+    return bool(getattr(model, "is_cell", False))
 
 
-def started(model: Model[Any], history: History) -> Model[Any]:
-    """The model with what this history says about its objects, where the model listens: above all, how they start."""
-    initial = history.header.initial
-    listens = getattr(model, "starting", None)
-    found: Model[Any] = model if listens is None or isinstance(initial, Missing) else listens(initial)
-    learns = getattr(found, "knowing", None)
-    return found if learns is None else learns(history)
+def append_actions(model: Model[Any]) -> Collection[str]:
+    actions: Collection[str] = getattr(model, "appends", ())
+    return actions
+
+
+def adds_up(model: Model[Any]) -> bool:
+    """Return whether every update affects all later reads."""
+    return bool(getattr(model, "adds_up", False))
+
+
+def get_may_begin(model: Model[Any]) -> Callable[[Sequence[tuple[Call, Value | Missing]]], Iterable[Any]] | None:
+    return getattr(model, "may_begin", None)
+
+
+# --- SearchHints
 
 
 def acts_as(model: Model[Any]) -> ActsAs | None:
-    """The kind of object that the model says it is."""
-    found: ActsAs | None = getattr(model, "acts_as", None) if "acts_as" in vars(type(model)) else None
-    return found
+    """Return the standard data type that the model's own class declares. Not even built-in models inherit it."""
+    declared: ActsAs | None = getattr(model, "acts_as", None) if "acts_as" in vars(type(model)) else None
+    return declared
 
 
-def is_shipped(model: Model[Any]) -> bool:
-    """Whether it is one of our own, and not just derived from one."""
-    return type(model).__module__.startswith(f"{__package__}.objects")
+def get_state_after(model: Model[Any]) -> Callable[[Call, Value], Iterable[Any]] | None:
+    method: Callable[[Call, Value], Iterable[Any]] | None = member(model, "state_after")
+    return method
 
 
-def member(model: Model[Any], name: str) -> Any:
-    """An optional member that verdicts rest on; None where there is none, or somebody's class only inherits it."""
-    return getattr(model, name, None) if is_shipped(model) or name in vars(type(model)) else None
+def get_states_before(model: Model[Any]) -> Callable[[Call, Value], Iterable[Any]] | None:
+    method: Callable[[Call, Value], Iterable[Any]] | None = member(model, "states_before")
+    return method
 
 
-def shard_of(model: Model[Any], call: Call) -> Value:
-    """The independent object that this call belongs to."""
-    rule = getattr(model, "shard", None)
-    found: Value = rule(call) if rule is not None else call.key
-    return found
+def get_touches(model: Model[Any]) -> Callable[[Call, Value | Missing], Iterable[Touch]] | None:
+    method: Callable[[Call, Value | Missing], Iterable[Touch]] | None = member(model, "touches")
+    return method
+
+
+def cells_start(model: Model[Any]) -> Value:
+    value: Value = member(model, "cells_start")
+    return value
+
+
+def deque_shape(model: Model[Any]) -> DequeShape | None:
+    shape: DequeShape | None = member(model, "as_deque")
+    return shape
+
+
+# --- BuiltinHints
+
+
+def hints_are_exact(model: Model[Any]) -> bool:
+    """Return whether `touches` and `as_deque` are known to allow no more than `step`. Only built-in models are trusted."""
+    return is_shipped(model) and bool(getattr(model, "tells_all", True))
+
+
+def cells_capacity(model: Model[Any]) -> int:
+    """Return the number of most recently used registers that the object retains, or 0 for all."""
+    return member(model, "cells_room") or 0
+
+
+def get_shifts(model: Model[Any]) -> Callable[[Call, Value | Missing], Iterable[Shift]] | None:
+    method: Callable[[Call, Value | Missing], Iterable[Shift]] | None = member(model, "shifts")
+    return method
+
+
+def sums_of(model: Model[Any]) -> Sequence[tuple[str, int]]:
+    """Return the name and initial value of each sum in `shifts`."""
+    return member(model, "sums") or ()

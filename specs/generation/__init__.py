@@ -1,4 +1,4 @@
-"""Histories made to order: processes that use a model's own objects, and one anomaly if somebody asks for it."""
+"""Generation of histories by simulated clients of a model, optionally with one planted anomaly."""
 
 from .generator import generate
 from .order import Order

@@ -1,4 +1,4 @@
-"""The lines of a generated history, as they come: any number of operations in little memory."""
+"""A streaming generator of histories, whose memory use does not depend on the number of operations."""
 
 from __future__ import annotations
 
@@ -13,209 +13,199 @@ from ...histories.event import MISSING, Missing
 from ...histories.formats.jsonl import encode_header
 from ...histories.history import Header
 from ...histories.values import Map, Value, to_json
-from ..model import Call
-from ..objects.registry import model_named
-from .execution import GROWING, Objects
+from ..model import Call, is_by_process
+from ..objects.registry import MODELS
+from .execution import Objects
 from .order import Order
-from .planting import SCENES
-from .workloads import WORKLOADS
-
-# --- processes that use the objects of a model at random, at once, and write down what they see
 
 _LATENCY_NS: Final = 1_000_000
-"""How long an operation takes on average."""
+"""The mean latency of an operation."""
 
 _LATER: Final = object()
-"""The result of a call that takes effect when it ends."""
+"""The placeholder result of a call that takes effect at its completion."""
 
-_ANSWERED, _PENDING, _FAILING = range(3)
-_LUCK: Final = 1 << 20
+_OK, _PENDING, _FAILING = range(3)
+_BITS_RANGE: Final = 1 << 20
 _NOW: Final = 1 << 11
-"""The bit of luck with which a call takes effect when it begins."""
+"""The random bit that makes a call take effect at its invocation."""
 
 
-class PlayedStage:
-    """See `planting.Stage`; between scenes, everybody `play`s at random.
+class Simulation:
+    """Simulated clients that make random calls, and run scenes as a `scenes.SceneStage`.
 
     Attributes:
-        begun: how many operations have begun.
+        begun: The number of operations invoked so far.
     """
 
     def __init__(self, order: Order, source: np.random.RandomState) -> None:
         self._order, self._random = order, source
-        self._workload = WORKLOADS[order.model]
-        self._objects = Objects(GROWING.get(order.model) or model_named(order.model, initial=order.initial))
-        self._things: list[Value] = list(range(order.things)) if order.things > 1 else [None]
+        self._workload = MODELS[order.model].call_mix
+        self._objects = Objects(MODELS[order.model].for_generation(order.initial))
+        self._keys: list[Value] = list(range(order.objects)) if order.objects > 1 else [None]
         self._names = list(range(order.processes))
         self._open: list[tuple[Call, Any, int] | None] = [None] * order.processes
         self._lines: list[str] = []
         self._time, self._numbers, self._lost_releases = 0, 0, 0
         self.begun = 0
 
-    def taken(self) -> bytes:
-        """The lines that were written since the last time."""
+    def take_lines(self) -> bytes:
+        """Return and discard the lines recorded since the last call."""
         text = "".join(self._lines)
         self._lines.clear()
         return text.encode()
 
     def play(self, operations: int) -> None:
-        """So many operations begin, each in a process whose last one ends then."""
-        slots, gaps, lucks, things, numbers, fates = self._draw(operations)
+        """Invoke this many random operations. Each completes the previous operation of its process."""
+        slots, gaps, random_bits, indices, numbers, outcomes = self._draw(operations)
         opened, ask, held = self._open, self._workload.ask, self._objects.held
-        for slot, gap, luck, thing, number, fate in zip(slots, gaps, lucks, things, numbers, fates, strict=True):
+        for slot, gap, bits, index, number, outcome in zip(
+            slots, gaps, random_bits, indices, numbers, outcomes, strict=True
+        ):
             self._time += gap
             if opened[slot] is not None:
-                self._end(slot, luck)
-            key = self._things[thing]
-            self._begin(slot, ask(luck, key, number, held(key)), luck, fate)
+                self._end(slot, bits)
+            key = self._keys[index]
+            self._begin(slot, ask(bits, key, number, held(key)), bits, outcome)
 
     def clear(self) -> None:
-        """All operations end."""
-        for slot, doing in enumerate(self._open):
-            if doing is not None:
+        """Complete all open operations."""
+        for slot, operation in enumerate(self._open):
+            if operation is not None:
                 self._time += 1
                 self._end(slot, 0)
 
-    # --- what scenes are made of
+    # --- SceneStage
 
-    def ask(
-        self, actor: int, action: str, argument: Value = None, *, told: Value | Missing = MISSING
+    def call(
+        self, actor: int, action: str, argument: Value = None, *, result: Value | Missing = MISSING
     ) -> Value | Missing:
-        """See `planting.Stage`."""
-        return self._act(actor, Call(action, self._things[0], argument), told)
+        return self._act(actor, Call(action, self._keys[0], argument), result)
 
-    def change(self, actor: int, thing: int = 0, *, meanwhile: Callable[[], object] | None = None) -> Any:
-        """See `planting.Stage`."""
-        key = self._things[thing]
+    def change(self, actor: int, index: int = 0, *, meanwhile: Callable[[], object] | None = None) -> Any:
+        key = self._keys[index]
         self._act(actor, self._workload.change(0, key, self.number(), self._objects.held(key)), MISSING, meanwhile)
         return self._objects.held(key)
 
-    def read(self, actor: int, thing: int = 0, *, held: Any = MISSING) -> None:
-        """See `planting.Stage`."""
-        call = Call(self._workload.read, self._things[thing], self._workload.read_argument)
+    def read(self, actor: int, index: int = 0, *, held: Any = MISSING) -> None:
+        call = Call(self._workload.read, self._keys[index], self._workload.read_argument)
         self._act(actor, call, MISSING if isinstance(held, Missing) else self._after(held, call)[1])
 
     def imagine(self, held: Any = MISSING) -> Any:
-        """See `planting.Stage`."""
-        begun = self._objects.held(self._things[0]) if isinstance(held, Missing) else held
-        return self._after(begun, self._workload.change(0, self._things[0], self.number(), begun))[0]
+        begun = self._objects.held(self._keys[0]) if isinstance(held, Missing) else held
+        return self._after(begun, self._workload.change(0, self._keys[0], self.number(), begun))[0]
 
-    def beginning(self) -> Any:
-        """See `planting.Stage`."""
+    def initial_state(self) -> Any:
         return self._objects.model.initial()
 
     def number(self) -> int:
-        """See `planting.Stage`; those that are written at random are not negative."""
+        """Return a new negative number. Random calls write only non-negative numbers."""
         self._numbers -= 1
         return self._numbers
 
     def permits(self) -> int:
-        """See `planting.Stage`; a lock that knows its holder is not released by whoever has left."""
-        return (self._order.size or 1) + (
-            0 if getattr(self._objects.model, "by_process", False) else self._lost_releases
-        )
+        """Return the most possible acquires. Pending releases do not count for a lock that has an owner."""
+        return (self._order.size or 1) + (0 if is_by_process(self._objects.model) else self._lost_releases)
 
     def _after(self, held: Any, call: Call) -> tuple[Any, Value]:
-        """What an object would hold after the call if it `held` that, and the answer."""
         return next(iter(self._objects.model.step(held, call)))
 
     def _act(
-        self, actor: int, call: Call, told: Value | Missing, meanwhile: Callable[[], object] | None = None
+        self, actor: int, call: Call, recorded: Value | Missing, meanwhile: Callable[[], object] | None = None
     ) -> Value | Missing:
         self._time += _LATENCY_NS
-        self._begin(actor, call, _NOW, _ANSWERED)
+        self._begin(actor, call, _NOW, _OK)
         if meanwhile is not None:
             meanwhile()
-        doing = self._open[actor]
-        assert doing is not None, "nobody else ends it"
-        result: Value | Missing = doing[1]
-        if not isinstance(told, Missing):
-            self._open[actor] = (call, told, _ANSWERED)
+        operation = self._open[actor]
+        assert operation is not None, "only this method completes the operation"
+        result: Value | Missing = operation[1]
+        if not isinstance(recorded, Missing):
+            self._open[actor] = (call, recorded, _OK)
         self._time += _LATENCY_NS
         self._end(actor, 0)
         return result
 
-    # --- what happens at random
+    # --- random operations
 
     def _draw(self, count: int) -> list[list[int]]:
-        """For each operation its process, the time since the last one, luck, the object, a value and its fate."""
+        """Draw each operation's process, delay, random bits, object, value and outcome."""
         order, draw = self._order, self._random.random_sample
-        scales = (order.processes, 2 * _LATENCY_NS // order.processes, _LUCK, len(self._things), order.values or 1)
-        slots, gaps, lucks, things, numbers = ((draw(count) * scale).astype(np.int64) for scale in scales)
+        scales = (order.processes, 2 * _LATENCY_NS // order.processes, _BITS_RANGE, len(self._keys), order.values or 1)
+        slots, gaps, random_bits, indices, numbers = ((draw(count) * scale).astype(np.int64) for scale in scales)
         if order.values is None:
             numbers = np.arange(self.begun, self.begun + count)
         shares = draw(count)
-        fates = np.where(
+        outcomes = np.where(
             shares < order.pending, _PENDING, np.where(shares < order.pending + order.failing, _FAILING, 0)
         )
-        return [each.tolist() for each in (slots, gaps + 1, lucks, things, numbers, fates)]
+        return [each.tolist() for each in (slots, gaps + 1, random_bits, indices, numbers, outcomes)]
 
-    def _begin(self, slot: int, call: Call, luck: int, fate: int) -> None:
-        """The call takes effect now or when it ends; one that fails never does, and a pending one perhaps."""
+    def _begin(self, slot: int, call: Call, bits: int, outcome: int) -> None:
+        """Invoke a call. A failing call never takes effect; a pending one takes effect now or never."""
         self.begun += 1
-        argument = "" if call.argument is None else f'"value":{_told(call.argument)},'
-        self._tell(slot, "invoke", call, argument)
-        takes_effect = luck & _NOW and fate != _FAILING
-        result = self._objects.perform(call, luck >> 12, self._names[slot]) if takes_effect else _LATER
-        self._open[slot] = (call, result, fate)
+        argument = "" if call.argument is None else f'"value":{_format(call.argument)},'
+        self._record(slot, "invoke", call, argument)
+        takes_effect = bits & _NOW and outcome != _FAILING
+        result = self._objects.perform(call, bits >> 12, self._names[slot]) if takes_effect else _LATER
+        self._open[slot] = (call, result, outcome)
 
-    def _end(self, slot: int, luck: int) -> None:
-        doing = self._open[slot]
-        assert doing is not None, "only what has begun can end"
-        call, result, fate = doing
+    def _end(self, slot: int, bits: int) -> None:
+        operation = self._open[slot]
+        assert operation is not None, "only what has begun can end"
+        call, result, outcome = operation
         self._open[slot] = None
-        if fate == _ANSWERED and result is _LATER:
-            result = self._objects.perform(call, luck >> 12, self._names[slot])
-        if fate == _ANSWERED and result is not MISSING:
-            self._tell(slot, "ok", call, f'"value":{_told(result)},')
-        elif fate != _PENDING:  # whoever would have to wait gives up
-            self._tell(slot, "fail", call, '"error":"refused",')
+        if outcome == _OK and result is _LATER:
+            result = self._objects.perform(call, bits >> 12, self._names[slot])
+        if outcome == _OK and result is not MISSING:
+            self._record(slot, "ok", call, f'"value":{_format(result)},')
+        elif outcome != _PENDING:  # a call that would block fails
+            self._record(slot, "fail", call, '"error":"refused",')
         else:
-            self._tell(slot, "info", call, '"error":"timeout",')
+            self._record(slot, "info", call, '"error":"timeout",')
             self._lost_releases += call.action == "release"
             self._names[slot] += len(self._names)
 
-    def _tell(self, slot: int, kind: str, call: Call, more: str) -> None:
+    def _record(self, slot: int, kind: str, call: Call, more: str) -> None:
         key = "" if call.key is None else f'"key":{call.key},'
         self._lines.append(
             f'{{"process":{self._names[slot]},"type":"{kind}","f":"{call.action}",{key}{more}"time":{self._time}}}\n'
         )
 
 
-def _told(value: Any) -> Any:
-    """A value as JSON, or what prints so; the two most frequent kinds need no encoder."""
+def _format(value: Any) -> Any:
+    """Format a value as JSON. Integers and null bypass the encoder for speed."""
     return value if type(value) is int else "null" if value is None else to_json(value)
 
 
-BATCH: Final = 1 << 13
-"""How many operations are made at once."""
+BATCH_OPERATIONS: Final = 1 << 13
+"""The number of operations generated at a time."""
 
 
 def generate(order: Order) -> Iterator[bytes]:
-    """The history as JSON Lines, piece by piece. Every process is asked for what the model's workload has; objects answer.
+    """Yield a history as chunks of JSON Lines.
 
-    The header says what was ordered and, as `planted`, which anomaly begins with which event.
+    The header records the options and, under `planted`, the anomaly and the index of its first event.
     """
-    stage = PlayedStage(order, _source(order.seed))
+    stage = Simulation(order, _seeded_rng(order.seed))
     before = order.operations // 2 if order.anomaly else 0
-    yield encode_header(_header(order, 2 * before))  # until then every operation has begun and ended
-    yield from _played(stage, before)
+    yield encode_header(_header(order, 2 * before))  # each earlier operation has two events
+    yield from _play(stage, before)
     if order.anomaly:
         stage.clear()
-        SCENES[order.model][order.anomaly](stage)
-    yield from _played(stage, order.operations - stage.begun)
+        MODELS[order.model].scenes[order.anomaly](stage)
+    yield from _play(stage, order.operations - stage.begun)
     stage.clear()
-    yield stage.taken()
+    yield stage.take_lines()
 
 
-def _played(stage: PlayedStage, operations: int) -> Iterator[bytes]:
-    for done in range(0, operations, BATCH):
-        stage.play(min(BATCH, operations - done))
-        yield stage.taken()
+def _play(stage: Simulation, operations: int) -> Iterator[bytes]:
+    for done in range(0, operations, BATCH_OPERATIONS):
+        stage.play(min(BATCH_OPERATIONS, operations - done))
+        yield stage.take_lines()
 
 
 def _header(order: Order, event: int) -> Header:
-    named = {"model", "seed", "size", "anomaly"}  # these stand in the header or in `planted`
+    named = {"model", "seed", "size", "anomaly"}  # recorded elsewhere in the header
     about: dict[str, Value] = {
         "generated": Map({name: value for name, value in msgspec.structs.asdict(order).items() if name not in named})
     }
@@ -224,6 +214,6 @@ def _header(order: Order, event: int) -> Header:
     return Header(model=order.model, seed=order.seed, initial=order.initial, extra=Map(about))
 
 
-def _source(seed: int) -> np.random.RandomState:
-    """Luck that is the same on every machine and in every version of numpy, as only this old generator's is."""
+def _seeded_rng(seed: int) -> np.random.RandomState:
+    """Return a legacy `RandomState`, the only generator whose stream is stable across machines and numpy versions."""
     return np.random.RandomState(np.frombuffer(blake2b(str(seed).encode()).digest(), dtype="<u4"))

@@ -1,4 +1,4 @@
-"""What kind of history somebody wants."""
+"""The options of history generation."""
 
 from __future__ import annotations
 
@@ -10,29 +10,27 @@ from ...histories.errors import UsageError, no_such
 from ...histories.event import Missing
 from ...histories.values import Value
 from ..objects.registry import MODELS
-from .planting import SCENES, TWO_THINGS
-from .workloads import WORKLOADS
-
-SIZED: Final = ("blocking-queue", "bounded-queue", "lru-cache", "relaxed-queue", "semaphore")
+from .planting import TWO_OBJECT_ANOMALIES
 
 ACTORS: Final = 3
-"""How many processes a scene needs."""
+"""The number of processes that a scene needs."""
 
 
 class Order(msgspec.Struct, frozen=True, kw_only=True):
-    """What kind of history is wanted.
+    """The options for generating a history.
 
     Attributes:
-        model: the name of a model.
-        operations: how many; a planted anomaly may need a few more.
-        processes: how many clients there are at a time; each begins its next operation when the last one has ended.
-        keys: how many objects; where there is one, the events name no key. None: as many as are needed.
-        values: how many different values are written; None: every write has one of its own.
-        pending: the share of operations whose outcome nobody knows.
-        failing: the share of operations that fail.
-        anomaly: what is planted in the middle; "" for nothing.
-        size: the room of a queue or cache, the permits of a semaphore, the k of a relaxed queue; None: as the model has it.
-        seed: of all luck.
+        model: The name of a built-in model.
+        operations: The number of operations. A planted anomaly may add a few.
+        processes: The number of concurrent clients. Each invokes its next operation when the previous one completes.
+        keys: The number of objects, or None for as many as the anomaly needs. With one object, events have no key.
+        values: The number of distinct values written, or None for a unique value per write.
+        pending: The fraction of operations that time out.
+        failing: The fraction of operations that fail.
+        anomaly: The anomaly to plant in the middle, or "" for none.
+        size: The capacity of a queue or cache, the permits of a semaphore or the k of a relaxed queue. None selects the
+            default.
+        seed: The random seed.
     """
 
     model: str
@@ -49,29 +47,30 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     def __post_init__(self) -> None:
         if self.model not in MODELS:
             raise no_such("model", self.model, sorted(MODELS))
-        if self.anomaly and self.anomaly not in SCENES[self.model]:
-            raise UsageError(
-                f"no {self.anomaly!r} fits {self.model}; there are {', '.join(sorted(SCENES[self.model]))}"
-            )
+        model = MODELS[self.model]
+        if self.anomaly and self.anomaly not in model.scenes:
+            available = ", ".join(sorted(model.scenes)) or "none"
+            raise UsageError(f"cannot plant {self.anomaly!r} in {self.model}; available anomalies: {available}")
         if self.anomaly and self.processes < ACTORS:
-            raise UsageError(f"an anomaly needs {ACTORS} processes, and there are {self.processes}")
-        if min(self.operations, self.processes, self.things, 1 if self.values is None else self.values) < 1:
-            raise UsageError("operations, processes, keys and values are at least 1")
-        if self.anomaly in TWO_THINGS and self.things < 2:
+            raise UsageError(f"an anomaly needs {ACTORS} processes, got {self.processes}")
+        if min(self.operations, self.processes, self.objects, 1 if self.values is None else self.values) < 1:
+            raise UsageError("operations, processes, keys and values must be at least 1")
+        if self.anomaly in TWO_OBJECT_ANOMALIES and self.objects < 2:
             raise UsageError(f"{self.anomaly} needs 2 keys")
-        if self.size is not None and (self.model not in SIZED or self.size < 1):
-            raise UsageError(f"a size is at least 1, and is for {', '.join(SIZED)}")
-        if self.anomaly == "out-of-order" and self.size and (self.size > 1) == (self.model == "relaxed-queue"):
-            raise UsageError(f"no 'out-of-order' fits a {self.model} of size {self.size}; plant a 'duplicate'")
+        if self.size is not None and (not model.is_sized or self.size < 1):
+            sized = ", ".join(sorted(name for name, each in MODELS.items() if each.is_sized))
+            raise UsageError(f"size must be at least 1, and applies only to {sized}")
+        if self.anomaly and self.size and not model.can_plant(self.anomaly, self.size):
+            raise UsageError(f"cannot plant {self.anomaly!r} in a {self.model} of size {self.size}; try 'duplicate'")
         if min(self.pending, self.failing) < 0 or self.pending + self.failing > 1:
-            raise UsageError("the shares of pending and of failing operations are between 0 and 1, and so is their sum")
+            raise UsageError("the fractions of pending and failing operations, and their sum, must be between 0 and 1")
 
     @property
     def initial(self) -> Value | Missing:
-        """What the header says of the start of objects."""
-        return WORKLOADS[self.model].initial if self.size is None else self.size
+        """The initial value to record in the header."""
+        return MODELS[self.model].call_mix.initial if self.size is None else self.size
 
     @property
-    def things(self) -> int:
-        """How many objects there are."""
-        return (2 if self.anomaly in TWO_THINGS else 1) if self.keys is None else self.keys
+    def objects(self) -> int:
+        """The number of objects."""
+        return (2 if self.anomaly in TWO_OBJECT_ANOMALIES else 1) if self.keys is None else self.keys

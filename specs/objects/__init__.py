@@ -1,4 +1,4 @@
-"""Sequential specifications of shared objects, one file per object."""
+"""Sequential specifications of shared objects, one file per object. A new model needs only a line in `registry.py`."""
 
 from .append_list import AppendList
 from .bag import Bag, PriorityQueue

@@ -1,4 +1,4 @@
-"""A list that only grows: posts, messages, the lines of a log."""
+"""The model of an append-only list, such as a feed of posts."""
 
 from __future__ import annotations
 
@@ -12,10 +12,11 @@ Values: TypeAlias = tuple[Value, ...]
 
 
 class AppendList:
-    """Lists by key: one action puts its argument at the end, another answers the whole list.
+    """One list per key: one action appends its argument, and another returns the whole list.
 
     Args:
-        append, read: what a history calls the two.
+        append: The name of the action that appends.
+        read: The name of the action that reads.
     """
 
     name: ClassVar = "append-list"
@@ -27,24 +28,19 @@ class AppendList:
 
     @property
     def acts_as(self) -> ActsAs:
-        """It is appended to, and seen whole."""
         return ActsAs("appends", {self._append: "append", self._read: "get"}, start=())
 
     def initial(self) -> Values:
-        """Nothing."""
         return ()
 
     def step(self, state: Values, call: Call) -> Iterator[tuple[Values, Value]]:
-        """The list afterwards, and the answer."""
         if call.action == self._read:
             yield state, state
         else:
             yield (*state, call.argument), None
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # the contract's; a read is pure whatever it read
-        """A read changes nothing."""
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
         return call.action == self._read
 
     def explain(self, state: Values, call: Call) -> str:  # noqa: ARG002  # there is one list to a key
-        """What the list holds, in words."""
         return f"the list holds {to_json(state)}"

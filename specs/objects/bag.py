@@ -1,69 +1,70 @@
-"""Elements that wait, where others than the first or the last one may be next."""
+"""The models of a bag and a priority queue."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import ClassVar
 
 from ...histories.errors import MalformedHistory
 from ...histories.values import Value, to_json
-from ..model import ActsAs, AsRow, Call
-from .queue import IN_WORDS_OF_QUEUES, Queue, Waiting
+from ..model import ActsAs, Call, DequeShape
+from ..scenes import Scene, container_scenes
+from .queue import QUEUE_ACTIONS, Elements, Queue
 
 
 class Bag(Queue):
-    """A queue without an order: `enqueue` adds its argument, `dequeue` takes any element, and `peek` shows any."""
+    """An unordered queue: `enqueue` adds its argument, `dequeue` removes any element, and `peek` returns any element."""
 
     name: ClassVar = "bag"
+    scenes: ClassVar[Mapping[str, Scene]] = {
+        name: scene for name, scene in Queue.scenes.items() if name != "out-of-order"
+    }
 
     @property
     def acts_as(self) -> ActsAs | None:
-        """It is decided without a search where nothing waits at first."""
-        return self._kind(IN_WORDS_OF_QUEUES)
+        return self._kind(QUEUE_ACTIONS)
 
     @property
-    def as_row(self) -> AsRow | None:
-        """A queue in which a take reaches all."""
-        return None if self.initial() else AsRow(self.ends, reach=2**31)
+    def as_deque(self) -> DequeShape | None:
+        return None if self.initial() else DequeShape(self.ends, reach=2**31)
 
-    def _with(self, state: Waiting, element: Value) -> Waiting:
-        return tuple(sorted((*state, element), key=to_json))  # so that two with the same elements are the same
+    def _with(self, state: Elements, element: Value) -> Elements:
+        return tuple(sorted((*state, element), key=to_json))  # sorted, so that equal bags are equal states
 
-    def _next(self, state: Waiting) -> Iterator[int]:
+    def _next(self, state: Elements) -> Iterator[int]:
         yield from range(len(state))
 
 
 class PriorityQueue(Bag):
-    """The lowest element comes out first: `enqueue` adds one, `dequeue` takes a lowest one, and `peek` shows such.
+    """A min-priority queue: `enqueue` adds an element, `dequeue` removes a lowest one, and `peek` returns a lowest one.
 
-    An element is a number, or an array that begins with one. Of those with the same number any may be next.
+    An element is a number, or an array that starts with one. Ties are broken arbitrarily.
     """
 
     name: ClassVar = "priority-queue"
     tells_all: ClassVar = False
+    scenes: ClassVar[Mapping[str, Scene]] = container_scenes("enqueue", "dequeue", is_fifo=False)
 
     @property
     def acts_as(self) -> ActsAs | None:
-        """It is decided without a search where nothing waits at first."""
-        return self._kind(IN_WORDS_OF_QUEUES)
+        return self._kind(QUEUE_ACTIONS)
 
-    def examine(self, call: Call) -> None:
-        """What is added has a priority."""
-        super().examine(call)
+    def validate(self, call: Call) -> None:
+        super().validate(call)
         if call.action in self.acknowledgements and priority(call.argument) is None:
             raise MalformedHistory(
                 f"{call.action} adds {to_json(call.argument)}, which has no priority",
                 field="value",
-                hint="Add numbers, or arrays that begin with one",
+                hint="Use numbers, or arrays that start with a number",
             )
 
-    def _next(self, state: Waiting) -> Iterator[int]:
+    def _next(self, state: Elements) -> Iterator[int]:
         priorities = [priority(element) for element in state]
         lowest = min(each for each in priorities if each is not None)
         yield from (place for place, each in enumerate(priorities) if each == lowest)
 
 
 def priority(element: Value) -> float | None:
-    """The number that an element is, or begins with; None where there is none."""
+    """Return the number that `element` is or starts with, or None."""
     first = element[0] if isinstance(element, tuple) and element else element
     return first if isinstance(first, int | float) and not isinstance(first, bool) else None

@@ -1,72 +1,88 @@
-"""Accounts between which money moves."""
+"""The model of a bank with transfers between accounts."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import ClassVar, NamedTuple, cast
+from typing import Any, ClassVar, Final, NamedTuple, cast
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, to_json
 from ..model import NO_SUCH_SUM, Call, Shift
+from ..scenes import READ_SCENES, Scene, lost_update
+from .base import BuiltinModel, CallMix
+
+_ACCOUNTS: Final = ("a", "b", "c", "d")
+_TRANSFERS: Final = tuple(
+    Map({"from": source, "to": target, "amount": amount})
+    for source in _ACCOUNTS
+    for target in _ACCOUNTS
+    if source != target
+    for amount in range(1, 9)
+)
+_SAVING: Final = Map({"from": "savings", "to": "vault", "amount": 1})
+_BALANCES: Final = Map({**dict.fromkeys(_ACCOUNTS, 20), "savings": 100, "vault": 0})
+"""The initial balances of generated histories. Only planted anomalies use the last two accounts."""
+
+
+def _random_call(bits: int, key: Value, _number: int, _state: Any) -> Call:
+    return Call("read", key) if bits & 1 else Call("transfer", key, _TRANSFERS[(bits >> 1) % len(_TRANSFERS)])
 
 
 class Transfer(NamedTuple):
-    """What a transfer asks for."""
+    """The parsed argument of a transfer."""
 
     source: str
     target: str
     amount: int
 
 
-class Bank:
-    """`transfer` moves an amount from one account to another, or answers false where the balance is short; `read` shows all.
+class Bank(BuiltinModel):
+    """Accounts: `transfer` moves an amount, or returns false if the balance is too low; `read` returns all balances.
 
-    A transfer is {"from": ..., "to": ..., "amount": ...}. One to the same account changes nothing. One of nothing, of less
-    than nothing, or between accounts that there are not is impossible: a bank refuses it with an error.
+    The argument of a transfer is {"from": ..., "to": ..., "amount": ...}. A transfer to the same account changes
+    nothing. It cannot succeed if the amount is not positive or an account does not exist: a bank rejects it with an
+    error.
 
     Args:
-        initial: the first balances by account; MISSING means no accounts, unless the header of a history says otherwise.
+        initial: The initial balances by account. Default: from the history's header, or no accounts.
     """
 
     name: ClassVar = "bank"
     adds_up: ClassVar = True
     actions: ClassVar = frozenset({"read", "transfer"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"transfer": True}
+    is_guessable: ClassVar = True
+    call_mix: ClassVar = CallMix(
+        ask=_random_call, read="read", change=lambda _, key, *__: Call("transfer", key, _SAVING), initial=_BALANCES
+    )
+    scenes: ClassVar[Mapping[str, Scene]] = {**READ_SCENES, "lost-update": lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
 
-    def starting(self, value: Value) -> Bank:
-        """The same bank, with these balances at first unless it was told others."""
+    def with_initial(self, value: Value) -> Bank:
         return Bank(value) if isinstance(self._initial, Missing) else self
 
     def initial(self) -> Map:
-        """The first balances.
-
-        Raises:
-            MalformedHistory: they are none.
-        """
         match self._initial:
             case Missing():
                 return Map()
             case Map() as balances if all(type(balance) is int for balance in balances.values()):
                 return balances
-        hint = 'A bank begins with balances by account, such as {"a":10,"b":5}'
-        raise MalformedHistory(f"{to_json(self._initial)} are no balances", field="initial", hint=hint)
+        hint = 'Give the initial balances by account, such as {"a":10,"b":5}'
+        raise MalformedHistory(f"{to_json(self._initial)} is not a map of balances", field="initial", hint=hint)
 
-    def examine(self, call: Call) -> None:
-        """A transfer says from where, to where, and how much."""
+    def validate(self, call: Call) -> None:
         if call.action == "transfer":
-            asked_for(call)
+            parse_transfer(call)
 
     def step(self, state: Map, call: Call) -> Iterator[tuple[Map, Value]]:
-        """The balances afterwards, and the answer."""
         if call.action == "read":
             yield state, state
             return
-        source, target, amount = asked_for(call)
+        source, target, amount = parse_transfer(call)
         if amount <= 0 or source not in state or target not in state:
             return
         balances = cast("dict[str, int]", dict(state))
@@ -78,15 +94,12 @@ class Bank:
         yield Map(balances), True
 
     def is_pure(self, call: Call, result: Value) -> bool:
-        """A read changes nothing, nor does a transfer for which the balance was short."""
         return call.action == "read" or result is False
 
-    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """Nothing that a read shows by itself."""
+    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """Balances do not show what was moved."""
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
     @cached_property
@@ -95,14 +108,12 @@ class Bank:
 
     @property
     def sums(self) -> Sequence[tuple[str, int]]:
-        """One for each account."""
         return [(f"the balance of {to_json(account)}", first) for account, first in self._began.items()]
 
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
-        """What is moved and what that needs, or what is read."""
         began = self._began
         if call.action == "transfer":
-            source, target, amount = asked_for(call)
+            source, target, amount = parse_transfer(call)
             if amount <= 0 or source not in began or target not in began:
                 yield NO_SUCH_SUM
             elif result is False:
@@ -118,32 +129,26 @@ class Bank:
         elif result is not MISSING:
             yield NO_SUCH_SUM
 
-    def leaves(self, call: Call, result: Value) -> Iterator[Map]:
-        """A read tells all balances."""
+    def state_after(self, call: Call, result: Value) -> Iterator[Map]:
         if call.action == "read" and isinstance(result, Map) and all(type(each) is int for each in result.values()):
             yield result
 
-    def explain(self, state: Map, call: Call) -> str:  # noqa: ARG002  # whatever is asked, all balances are what counts
-        """The balances, in words."""
+    def explain(self, state: Map, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
         return f"the balances are {to_json(state)}"
 
 
-def asked_for(call: Call) -> Transfer:
-    """The parts of a transfer.
-
-    Raises:
-        MalformedHistory: one is missing, or the amount is no integer.
-    """
+def parse_transfer(call: Call) -> Transfer:
+    """Parse the argument of a transfer, or raise `MalformedHistory`."""
     match call.argument:
         case {"from": source, "to": target, "amount": amount} if type(amount) is int:
             return Transfer(account_name(source), account_name(target), amount)
     raise MalformedHistory(
-        f"{call.action} moves money, and {to_json(call.argument)} does not say from where, to where and how much",
+        f"{call.action} needs a source, a target and an integer amount, got {to_json(call.argument)}",
         field="value",
         hint='Its argument is {"from": ACCOUNT, "to": ACCOUNT, "amount": INTEGER}',
     )
 
 
 def account_name(account: Value) -> str:
-    """What reads call an account that a transfer names, perhaps by a number: keys of JSON objects are strings."""
+    """Return the key of an account in a read. A transfer may use a number, but JSON keys are strings."""
     return account if isinstance(account, str) else to_json(account)

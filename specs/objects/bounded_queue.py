@@ -1,4 +1,4 @@
-"""A queue that may be full."""
+"""The models of FIFO queues with a capacity."""
 
 from __future__ import annotations
 
@@ -8,60 +8,69 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import AsRow, Call
-from .queue import Queue, Waiting
+from ..model import Call, DequeShape
+from ..scenes import Scene, SceneStage
+from .queue import Elements, Queue
+
+
+def _phantom(stage: SceneStage) -> None:
+    """Dequeue an element that was never enqueued."""
+    stage.call(1, "dequeue", result=stage.number())
 
 
 class BoundedQueue(Queue):
-    """First in, first out: `enqueue` answers whether there was room, `dequeue` and `peek` answer null where nothing waits.
+    """A FIFO queue with a capacity: `enqueue` returns false if it is full; `dequeue` and `peek` return null if it is empty.
 
     Args:
-        initial: for how many elements there is room; MISSING means for any number, unless the header of a history says more.
-            No element waits at first.
+        initial: The capacity. Default: from the history's header, or unlimited. The queue starts empty.
     """
 
     name: ClassVar = "bounded-queue"
     acknowledgements: ClassVar[Mapping[str, Value]] = {"enqueue": True}
+    is_sized: ClassVar = True
+    takes_raw_history: ClassVar = True  # inference would reject an ok enqueue that returns false
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
             raise MalformedHistory(
-                f"a {self.name} starts with its room, a number from 1, and {to_json(initial)} is none"
+                f"the initial value of a {self.name} is its capacity, an integer of at least 1; got {to_json(initial)}"
             )
         super().__init__()
-        self._room = initial
+        self._capacity = initial
+
+    @classmethod
+    def can_plant(cls, anomaly: str, size: int) -> bool:
+        return anomaly != "out-of-order" or size > 1
 
     @property
-    def as_row(self) -> AsRow:
-        """A queue, with its room."""
-        return AsRow(self.ends, self._room if isinstance(self._room, int) else 0, waits=isinstance(self, BlockingQueue))
+    def as_deque(self) -> DequeShape:
+        return DequeShape(
+            self.ends, self._capacity if isinstance(self._capacity, int) else 0, waits=isinstance(self, BlockingQueue)
+        )
 
-    def starting(self, value: Value) -> BoundedQueue:
-        """The same queue, with room for so many elements unless it was told for how many."""
-        return type(self)(value) if isinstance(self._room, Missing) else self
+    def with_initial(self, value: Value) -> BoundedQueue:
+        return type(self)(value) if isinstance(self._capacity, Missing) else self
 
-    def step(self, state: Waiting, call: Call) -> Iterator[tuple[Waiting, Value]]:
-        """What waits afterwards, and the answer."""
+    def step(self, state: Elements, call: Call) -> Iterator[tuple[Elements, Value]]:
         if call.action != "enqueue":
             yield from super().step(state, call)
-        elif isinstance(self._room, Missing) or len(state) < self._room:
+        elif isinstance(self._capacity, Missing) or len(state) < self._capacity:
             yield (*state, call.argument), True
         else:
             yield state, False
 
     def is_pure(self, call: Call, result: Value) -> bool:
-        """To find no room changes nothing, either."""
         return result is False if call.action == "enqueue" else super().is_pure(call, result)
 
 
 class BlockingQueue(BoundedQueue):
-    """First in, first out: `enqueue` waits until there is room, and `dequeue` until there is an element; `peek` does not wait."""
+    """A FIFO queue whose `enqueue` blocks while it is full and whose `dequeue` blocks while it is empty; `peek` never blocks."""
 
     name: ClassVar = "blocking-queue"
     acknowledgements: ClassVar[Mapping[str, Value]] = Queue.acknowledgements
+    scenes: ClassVar[Mapping[str, Scene]] = {"phantom": _phantom}
 
-    def step(self, state: Waiting, call: Call) -> Iterator[tuple[Waiting, Value]]:
-        """What waits afterwards, and the answer; nothing while the caller has to wait."""
-        for after, answer in super().step(state, call):
+    def step(self, state: Elements, call: Call) -> Iterator[tuple[Elements, Value]]:
+        for after, result in super().step(state, call):
             if after is not state or call.action == "peek":
-                yield after, None if call.action == "enqueue" else answer
+                yield after, None if call.action == "enqueue" else result

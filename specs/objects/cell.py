@@ -1,4 +1,4 @@
-"""What the models of single cells share: absence, the argument of a cas, and their words."""
+"""Helpers shared by the models of registers and key-value stores."""
 
 from __future__ import annotations
 
@@ -11,34 +11,30 @@ from ..model import Call, Touch
 
 
 def present(value: Value | Missing) -> Value:
-    """The value, or null where there is none: both mean absence."""
+    """Return `value`, or None if it is MISSING. Both mean that the value is absent."""
     return None if isinstance(value, Missing) else value
 
 
 def old_and_new(call: Call) -> tuple[Value, Value]:
-    """The two values of a compare-and-set.
-
-    Raises:
-        MalformedHistory: the argument is no pair.
-    """
+    """Return the two values of a compare-and-set, or raise `MalformedHistory`."""
     match call.argument:
         case (old, new):
             return old, new
     raise MalformedHistory(
-        f"{call.action} compares and sets, and {to_json(call.argument)} is no pair of values",
+        f"{call.action} needs a pair of values, got {to_json(call.argument)}",
         field="value",
         hint="Its argument is [old, new]",
     )
 
 
 def holds(noun: str, value: Value, call: Call) -> str:
-    """`the register holds 7`, or `is absent`; of several, the one that the call is about."""
+    """Describe a value, as in `the register holds 7` or `key "x" is absent`."""
     which = f"the {noun}" if call.key is None else f"{noun} {to_json(call.key)}"
     return f"{which} is absent" if value is None else f"{which} holds {to_json(value)}"
 
 
 def held_after(touches: Iterable[Touch]) -> Iterator[Value]:
-    """What a cell holds after this touch, where that tells."""
+    """Yield the value of the register after each access that determines it."""
     for touch in touches:
         value = touch.found if isinstance(touch.left, Missing) else touch.left
         if not touch.appends and not isinstance(value, Missing):

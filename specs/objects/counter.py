@@ -1,83 +1,86 @@
-"""A number that is added to."""
+"""The model of a counter."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate
-from typing import ClassVar, Final, Self
+from typing import Any, ClassVar, Final, Self
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import NO_SUCH_SUM, ActsAs, Call, Shift
+from ..scenes import STALE_READ_SCENES, Scene, lost_update
+from .base import BuiltinModel, CallMix
 
 
-class Counter:
-    """`add` adds its argument, 1 where there is none; `read` answers the sum.
+def _random_call(bits: int, key: Value, _number: int, _state: Any) -> Call:
+    return Call("read", key) if bits & 1 else Call("add", key, 1 + (bits >> 1 & 7))
+
+
+class Counter(BuiltinModel):
+    """A counter: `add` adds its argument (default 1), and `read` returns the sum.
 
     Args:
-        initial: the sum at first; MISSING means 0, unless the header of a history says otherwise.
+        initial: The initial sum. Default: from the history's header, or 0.
     """
 
     name: ClassVar = "counter"
     adds_up: ClassVar = True
     actions: ClassVar = frozenset({"add", "read"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None}
+    call_mix: ClassVar = CallMix(
+        ask=_random_call, read="read", change=lambda _, key, __, state: Call("add", key, state + 1)
+    )
+    # There is no thin-air read: pending additions could explain a sum that was never reached.
+    scenes: ClassVar[Mapping[str, Scene]] = {**STALE_READ_SCENES, "lost-update": lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
 
     @property
     def acts_as(self) -> ActsAs | None:
-        """It only grows where nobody adds anything but 1."""
         return None if self.initial() else ActsAs("counter", {"add": "add", "read": "look"})
 
-    def starting(self, value: Value) -> Self:
-        """The same counter, beginning with that sum unless it was told with which."""
+    def with_initial(self, value: Value) -> Self:
         return type(self)(value) if isinstance(self._initial, Missing) else self
 
     def initial(self) -> int:
-        """The sum before anything happened."""
         return 0 if isinstance(self._initial, Missing) else integer(self._initial)
 
-    def examine(self, call: Call) -> None:
-        """What is added is an integer."""
+    def validate(self, call: Call) -> None:
         _added(call)
 
     def step(self, state: int, call: Call) -> Iterator[tuple[int, Value]]:
-        """The sum afterwards, and the answer."""
         if call.action == "add":
             yield state + _added(call), None
         else:
             yield state, state
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # the contract's; a read is pure whatever it read
-        """A read changes nothing."""
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
         return call.action == "read"
 
-    def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
-        """What the first read leaves, less what was added before it, or by operations that ended near it."""
-        sums = [0, *accumulate(_added(call) for call, _ in told if call.action == "add")]
-        for at, (call, result) in enumerate(told):
+    def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
+        """Yield the first read minus the additions before it, allowing for additions that completed near it."""
+        sums = [0, *accumulate(_added(call) for call, _ in operations if call.action == "add")]
+        for at, (call, result) in enumerate(operations):
             if call.action == "read" and not isinstance(result, Missing):
-                yield from (integer(result) - added for added in sums[max(0, at - NEAR) : at + NEAR])
+                yield from (
+                    integer(result) - added for added in sums[max(0, at - NEARBY_UPDATES_MAX) : at + NEARBY_UPDATES_MAX]
+                )
                 return
 
-    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """Nothing that a read shows by itself."""
+    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """A sum does not show what was added."""
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
     @property
     def sums(self) -> Sequence[tuple[str, int]]:
-        """There is one."""
         return [("the counter", self.initial())]
 
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
-        """What is added, or read."""
         if call.action == "add":
             yield Shift(added=_added(call))
         elif type(result) is int:
@@ -85,18 +88,16 @@ class Counter:
         elif result is not MISSING:
             yield NO_SUCH_SUM
 
-    def leaves(self, call: Call, result: Value) -> Iterator[int]:
-        """A read tells the sum."""
+    def state_after(self, call: Call, result: Value) -> Iterator[int]:
         if call.action == "read" and type(result) is int:
             yield result
 
-    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
-        """The sum, in words."""
+    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
         return f"the counter holds {state}"
 
 
-NEAR: Final = 8
-"""So many additions before and after the first read may have been counted by it or not."""
+NEARBY_UPDATES_MAX: Final = 8
+"""The number of additions before and after the first read that it may or may not include."""
 
 
 def _added(call: Call) -> int:
@@ -104,11 +105,7 @@ def _added(call: Call) -> int:
 
 
 def integer(value: Value) -> int:
-    """The value.
-
-    Raises:
-        MalformedHistory: it is none.
-    """
+    """Return `value`, or raise `MalformedHistory` if it is not an integer."""
     if type(value) is int:
         return value
-    raise MalformedHistory(f"a counter counts integers, and {to_json(value)} is none", field="value")
+    raise MalformedHistory(f"a counter needs integers, got {to_json(value)}", field="value")

@@ -1,25 +1,33 @@
-"""Elements in a row, which is open at both ends."""
+"""The model of a double-ended queue."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from ...histories.values import Value
 from ..model import Call
-from .queue import Queue, Waiting
+from ..scenes import Scene, container_scenes
+from .base import CallMix, with_number
+from .queue import Elements, Queue
+
+
+def _random_call(bits: int, key: Value, number: int, _state: Any) -> Call:
+    end = "front" if bits & 16 else "back"
+    return Call(f"push_{end}", key, number) if bits & 15 < 7 else Call(f"pop_{end}", key)
 
 
 class Deque(Queue):
-    """`push_front` and `push_back` add their argument at an end, `pop_front` and `pop_back` take what is there, or answer null."""
+    """A double-ended queue: `push_front` and `push_back` add an element; `pop_front` and `pop_back` remove one, or return null."""
 
     name: ClassVar = "deque"
     actions: ClassVar = frozenset({"push_front", "push_back", "pop_front", "pop_back"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"push_front": None, "push_back": None}
     ends: ClassVar[Mapping[str, int]] = {"push_front": 0, "push_back": 1, "pop_front": 0, "pop_back": 1}
+    call_mix: ClassVar = CallMix(ask=_random_call, change=with_number("push_back"))
+    scenes: ClassVar[Mapping[str, Scene]] = container_scenes("push_back", "pop_front", is_fifo=True)
 
-    def step(self, state: Waiting, call: Call) -> Iterator[tuple[Waiting, Value]]:
-        """The row afterwards, and the answer."""
+    def step(self, state: Elements, call: Call) -> Iterator[tuple[Elements, Value]]:
         match call.action:
             case "push_front":
                 yield (call.argument, *state), None

@@ -1,4 +1,4 @@
-"""A map that only grows: an entry that is there stays as it is."""
+"""The model of a grow-only map, whose entries never change."""
 
 from __future__ import annotations
 
@@ -14,21 +14,19 @@ Entry: TypeAlias = tuple[str, Value]
 
 
 class GrowOnlyMap:
-    """Entries by name, with `create` (argument: name and value), `get` (argument: a name) and `list` (all entries by name).
+    """A grow-only map with `create` (argument: name and value), `get` (argument: name) and `list` (all entries by name).
 
-    To create an entry that is there already changes nothing; there cannot be another one of its name. A get of a name that
-    is not there answers null. `checkers.invariants.GrowOnly` decides without a search what this model says.
+    Creating an existing entry again changes nothing, and creating it with another value is impossible. A get of an
+    absent name returns null. `checkers.invariants.GrowOnly` checks this model without a search.
     """
 
     name: ClassVar = "grow-only-map"
     actions: ClassVar = frozenset({"create", "get", "list"})
 
     def initial(self) -> tuple[Entry, ...]:
-        """No entry."""
         return ()
 
     def step(self, state: tuple[Entry, ...], call: Call) -> Iterator[tuple[tuple[Entry, ...], Value]]:
-        """The entries afterwards, and the answer."""
         match call.action:
             case "create":
                 name, value = entry(call)
@@ -44,16 +42,12 @@ class GrowOnlyMap:
 
 
 def entry(call: Call | Operation) -> Entry:
-    """The entry that a create creates.
-
-    Raises:
-        MalformedHistory: its argument is no pair of a name and a value.
-    """
+    """Return the name and value that a `create` adds, or raise `MalformedHistory`."""
     match call.argument:
         case (str(name), value):
             return name, value
     raise MalformedHistory(
-        f"{call.action} adds an entry, and {to_json(call.argument)} is none",
+        f"{call.action} needs an entry, got {to_json(call.argument)}",
         field="value",
         hint='Its argument is a name and a value: ["a",1]',
     )

@@ -1,25 +1,40 @@
-"""A map from keys to values; each key is a cell of its own."""
+"""The model of a key-value store in which each key is an independent register."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
 from ..model import ActsAs, Call, Touch
+from ..scenes import READ_SCENES, Scene, lost_cas, read_older_than_yours
+from .base import BuiltinModel, CallMix
 from .cell import held_after, holds, old_and_new, present
 
 
-class KeyValue:
-    """Cells by key, with `get`, `put`, `append` (to strings), `delete` and `cas`.
+def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
+    match bits & 15:
+        case 0:
+            return Call("delete", key)
+        case 1 | 2:
+            return Call("append", key, f" {number}")
+        case 3 | 4:
+            return Call("cas", key, (state if bits & 112 else "?", str(number)))
+        case 5 | 6 | 7 | 8:
+            return Call("put", key, str(number))
+    return Call("get", key)
 
-    The state is what one key holds, null while it is absent. A get of an absent key reads `initial`, a cas compares with
-    that too, and an append begins from it, or from "" where it is null. An append to anything but a string is impossible.
+
+class KeyValue(BuiltinModel):
+    """A key-value store with `get`, `put`, `append` (to strings), `delete` and `cas`.
+
+    The state is the value of one key, or null while the key is absent. For `get`, `cas` and `append`, an absent key has
+    the value `initial`; `append` treats null as "". Appending to anything but a string is impossible.
 
     Args:
-        initial: what an absent key reads as; MISSING means null, unless the header of a history says otherwise.
+        initial: The value of an absent key. Default: from the history's header, or null.
     """
 
     name: ClassVar = "kv"
@@ -27,41 +42,55 @@ class KeyValue:
     acknowledgements: ClassVar[Mapping[str, Value]] = {"append": None, "cas": True, "delete": None, "put": None}
     is_cell: ClassVar = True
     appends: ClassVar = frozenset({"append"})
+    is_guessable: ClassVar = True
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {"delete": ("del", "remove", "unset", "erase")}
+    call_mix: ClassVar = CallMix(
+        ask=_random_call, read="get", change=lambda _, key, number, __: Call("put", key, str(number))
+    )
+    scenes: ClassVar[Mapping[str, Scene]] = {
+        **READ_SCENES,
+        "read-your-writes": read_older_than_yours,
+        "lost-update": lost_cas,
+    }
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
 
     @property
     def absent_reads(self) -> Value:
-        """What a get of an absent key answers."""
+        """The result of a get of an absent key."""
         return present(self._initial)
 
     cells_start = absent_reads
 
     @property
     def acts_as(self) -> ActsAs:
-        """Each key is a register where nothing is appended, and else a string that grows."""
+        """The declaration that selects the register monitor, or the monitor for growing strings if there are appends."""
         words = {"get": "read", "put": "write", "delete": "clear", "cas": "cas"}
         grows = ActsAs("texts", {"put": "put", "append": "append", "get": "get"}, self.absent_reads)
         return ActsAs("register", words, self.absent_reads, otherwise=grows)
 
-    def starting(self, value: Value) -> KeyValue:
-        """The same map, in which an absent key reads as `value` unless it was told otherwise."""
+    def with_initial(self, value: Value) -> KeyValue:
+        """Return a store whose absent keys read as `value`, or `self` if it already has an initial value."""
         return KeyValue(value) if isinstance(self._initial, Missing) else self
 
+    starting = with_initial
+
     def initial(self) -> Value:
-        """Every key is absent at first."""
+        """Return None: every key is initially absent."""
         return None
 
-    def examine(self, call: Call) -> None:
-        """A cas takes a pair, an append a string."""
+    def validate(self, call: Call) -> None:
+        """Raise `MalformedHistory` if a cas is not given a pair, or an append is not given a string."""
         if call.action == "cas":
             old_and_new(call)
         elif call.action == "append":
             appended(call)
 
+    examine = validate
+
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
-        """The key afterwards, and the answer."""
+        """Yield the key's next value and the result."""
         held = self._read(state)
         match call.action:
             case "get":
@@ -79,11 +108,11 @@ class KeyValue:
                 yield (new, True) if same(held, old) else (state, False)
 
     def is_pure(self, call: Call, result: Value) -> bool:
-        """A get changes nothing, nor does a cas that was refused."""
+        """Return whether the operation is a get or a failed cas."""
         return call.action == "get" or (call.action == "cas" and result is False)
 
     def puts(self, call: Call) -> tuple[Value, ...]:
-        """What a key holds afterwards, or has at its end."""
+        """Return the value that the call stores or appends."""
         match call.action:
             case "get":
                 return ()
@@ -92,13 +121,13 @@ class KeyValue:
         return (call.argument,)
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
-        """What is read, or was found by a cas that succeeded."""
+        """Return the value that a get or a successful cas observed."""
         if call.action == "cas" and result is True:
             return old_and_new(call)[:1]
         return (result,) if call.action == "get" else ()
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
-        """What the key reads as, before and afterwards."""
+        """Yield the value that the operation requires and the value that it writes."""
         match call.action:
             case "get":
                 yield Touch(found=result)
@@ -114,28 +143,26 @@ class KeyValue:
                 old, new = old_and_new(call)
                 yield Touch(found=old, left=self._read(new))
 
-    def leaves(self, call: Call, result: Value) -> Iterator[Value]:
-        """What was written, or read."""
+    def state_after(self, call: Call, result: Value) -> Iterator[Value]:
+        """Yield the value that was written or read."""
         return held_after(self.touches(call, result))
+
+    leaves = state_after
 
     def _read(self, state: Value) -> Value:
         return self.absent_reads if state is None else state
 
     def explain(self, state: Value, call: Call) -> str:
-        """What the key holds, in words."""
+        """Describe the key's value."""
         return holds("key", self._read(state), call)
 
 
 def appended(call: Call) -> str:
-    """The string that an append adds.
-
-    Raises:
-        MalformedHistory: the argument is no string.
-    """
+    """Return the string that an append adds, or raise `MalformedHistory`."""
     if isinstance(call.argument, str):
         return call.argument
     raise MalformedHistory(
-        f"{call.action} adds a string, and {to_json(call.argument)} is none",
+        f"{call.action} needs a string, got {to_json(call.argument)}",
         field="value",
         hint="Append strings, or write whole values with put",
     )

@@ -1,63 +1,85 @@
-"""Entries that stay where they were appended."""
+"""The model of an append-only log with offsets."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import ClassVar, TypeAlias
+from collections.abc import Iterator, Mapping
+from typing import Any, ClassVar, TypeAlias
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import ActsAs, Call
+from ..model import ActsAs, Call, Model
+from ..scenes import Scene, SceneStage
+from .base import BuiltinModel, CallMix, with_number
 
 Entries: TypeAlias = tuple[Value, ...]
 
 
-class Log:
-    """`append` puts its argument at the end and answers its offset, from 0; `read` answers the entry at an offset, or null.
+def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
+    """Append, or read one of the last entries or the next one."""
+    return Call("append", key, number) if bits & 1 else Call("read", key, max(0, len(state) - (bits >> 1 & 7)))
+
+
+def _same_offset(stage: SceneStage) -> None:
+    stage.call(1, "append", stage.number(), result=stage.call(0, "append", stage.number()))
+
+
+class Log(BuiltinModel):
+    """A log: `append` adds its argument and returns its offset, from 0; `read` returns the entry at an offset, or null.
 
     Args:
-        initial: the entries at first; MISSING and null mean none, unless the header of a history says otherwise.
+        initial: The initial entries. Default: from the history's header, or none.
     """
 
     name: ClassVar = "log"
     actions: ClassVar = frozenset({"append", "read"})
+    takes_raw_history: ClassVar = True  # inference would treat offsets as keys and acknowledgements
+    call_mix: ClassVar = CallMix(ask=_random_call, change=with_number("append"))
+    scenes: ClassVar[Mapping[str, Scene]] = {"duplicate": _same_offset}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
 
-    def starting(self, value: Value) -> Log:
-        """The same log, with these entries at first unless it was told which."""
+    @classmethod
+    def for_generation(cls, initial: Value | Missing) -> Model[Any]:
+        return _InPlaceLog(initial)
+
+    def with_initial(self, value: Value) -> Log:
         return Log(value) if isinstance(self._initial, Missing) else self
 
     @property
     def acts_as(self) -> ActsAs | None:
-        """It tells by offsets what came after what, unless it began with something."""
         return None if self.initial() else ActsAs("log", {"append": "append", "read": "read"})
 
     def initial(self) -> Entries:
-        """What was appended before anything happened."""
         return self._initial if isinstance(self._initial, tuple) else ()
 
     def step(self, state: Entries, call: Call) -> Iterator[tuple[Entries, Value]]:
-        """The entries afterwards, and the answer."""
         if call.action == "append":
             yield (*state, call.argument), len(state)
         else:
             offset = call.argument
             yield state, state[offset] if type(offset) is int and 0 <= offset < len(state) else None
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # the contract's; a read is pure whatever it read
-        """A read changes nothing."""
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
         return call.action == "read"
 
     def puts(self, call: Call) -> Entries:
-        """What is appended."""
         return (call.argument,) if call.action == "append" else ()
 
     def shows(self, call: Call, result: Value) -> Entries:
-        """The entry that is read."""
         return (result,) if call.action == "read" and result is not None else ()
 
-    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
-        """What it holds, in words."""
+    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
         return f"the log holds {to_json(state)}"
+
+
+class _InPlaceLog(Log):
+    """A log that appends to its state in place, so that generation takes linear time."""
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Value]]:
+        if call.action != "append":
+            yield from super().step(state, call)
+            return
+        entries = state or []
+        entries.append(call.argument)
+        yield entries, len(entries) - 1

@@ -1,29 +1,38 @@
-"""A map that may forget: what a cache is allowed to do."""
+"""The model of a cache that may drop any entry."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from ...histories.event import Missing
 from ...histories.values import Value
 from ..model import Call, Touch
+from ..scenes import READ_SCENES, Scene, read_older_than_yours
+from .base import CallMix, with_number
 from .cell import holds
 from .register import Register
 
 
-class LossyMap(Register):
-    """Cells by key, with `get`, `set` and `delete`; a value may vanish by itself at any time, and comes back only by a set.
+def _random_call(bits: int, key: Value, number: int, _state: Any) -> Call:
+    if bits & 1:
+        return Call("get", key)
+    return Call("set", key, number) if bits & 14 else Call("delete", key)
 
-    The state is what one key holds. A get that answers null has found nothing there, so nothing is there from then on.
+
+class LossyMap(Register):
+    """A cache with `get`, `set` and `delete`: a value may disappear at any time, and only a set brings it back.
+
+    The state is the value of one key. After a get returns null, the key is absent until the next set.
     """
 
     name: ClassVar = "lossy-map"
     actions: ClassVar = frozenset({"delete", "get", "set"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"delete": None, "set": None}
+    call_mix: ClassVar = CallMix(ask=_random_call, read="get", change=with_number("set"))
+    scenes: ClassVar[Mapping[str, Scene]] = {**READ_SCENES, "read-your-writes": read_older_than_yours}
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
-        """The key afterwards, and the answer."""
         match call.action:
             case "set":
                 yield call.argument, None
@@ -35,24 +44,20 @@ class LossyMap(Register):
                     yield None, None
 
     def is_pure(self, call: Call, result: Value) -> bool:
-        """A get that finds something changes nothing."""
         return call.action == "get" and result is not None
 
     def puts(self, call: Call) -> tuple[Value, ...]:
-        """What a key holds afterwards."""
         return () if call.action == "get" else (call.argument,)
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
-        """What is found."""
         return (result,) if call.action == "get" else ()
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
-        """A get that finds nothing is as good as a delete."""
+        """Treat a get that returns null as a delete."""
         if call.action == "get" and result is not None:
             yield Touch(found=result)
         else:
             yield Touch(left=call.argument if call.action == "set" else None)
 
     def explain(self, state: Value, call: Call) -> str:
-        """What the key holds, in words."""
         return holds("key", state, call)

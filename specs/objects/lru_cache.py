@@ -1,78 +1,87 @@
-"""A map with room for a few keys."""
+"""The model of a least-recently-used cache."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar, TypeAlias
+from typing import Any, ClassVar, TypeAlias
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
 from ..model import Call, Touch
+from ..scenes import Scene, SceneStage
+from .base import BuiltinModel, CallMix, with_number
 
 Entries: TypeAlias = tuple[tuple[Value, Value], ...]
-"""Keys with their values, the one that was used last at the end."""
+"""The keys and values of a cache, from least to most recently used."""
 
 
-class LruCache:
-    """`put` keeps a value for a key, and `get` answers it, or null. Where there is no room, the key goes that was used longest ago.
+def _random_call(bits: int, key: Value, number: int, _state: Any) -> Call:
+    return Call("put", key, number) if bits & 3 == 0 else Call("get", key)
+
+
+def _stale_read(stage: SceneStage) -> None:
+    old = stage.number()
+    stage.call(0, "put", old)
+    stage.change(1)
+    stage.call(2, "get", result=old)
+
+
+class LruCache(BuiltinModel):
+    """An LRU cache: `put` stores a value and evicts the least recently used key if it is full; `get` returns the value or null.
 
     Args:
-        initial: for how many keys there is room; MISSING means for any number, unless the header of a history says more.
-            Nothing is kept at first.
+        initial: The capacity in keys. Default: from the history's header, or unlimited. The cache starts empty.
     """
 
     name: ClassVar = "lru-cache"
     actions: ClassVar = frozenset({"get", "put"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"put": None}
+    is_sized: ClassVar = True
+    call_mix: ClassVar = CallMix(ask=_random_call, read="get", change=with_number("put"))
+    scenes: ClassVar[Mapping[str, Scene]] = {"stale-read": _stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
-            raise MalformedHistory(f"a cache starts with its room, a number from 1, and {to_json(initial)} is none")
-        self._room = initial
+            raise MalformedHistory(
+                f"the initial value of a cache is its capacity, an integer of at least 1; got {to_json(initial)}"
+            )
+        self._capacity = initial
 
-    def starting(self, value: Value) -> LruCache:
-        """The same cache, with room for so many keys unless it was told for how many."""
-        return LruCache(value) if isinstance(self._room, Missing) else self
+    def with_initial(self, value: Value) -> LruCache:
+        return LruCache(value) if isinstance(self._capacity, Missing) else self
 
-    def shard(self, call: Call) -> Value:  # noqa: ARG002  # a key may go because of any other one
-        """All keys are in one cache."""
+    def shard(self, call: Call) -> Value:  # noqa: ARG002  # any key can evict any other
         return None
 
     def initial(self) -> Entries:
-        """Nothing is kept."""
         return ()
 
     def step(self, state: Entries, call: Call) -> Iterator[tuple[Entries, Value]]:
-        """What is kept afterwards, and the answer."""
         others = tuple(entry for entry in state if not same(entry[0], call.key))
         found = next((value for key, value in state if same(key, call.key)), None)
         if call.action == "get":
             yield (*others, (call.key, found)) if len(others) < len(state) else state, found
         else:
-            kept = (*others, (call.key, call.argument))
-            yield kept if isinstance(self._room, Missing) else kept[-self._room :], None
+            entries = (*others, (call.key, call.argument))
+            yield entries if isinstance(self._capacity, Missing) else entries[-self._capacity :], None
 
     def puts(self, call: Call) -> tuple[Value, ...]:
-        """What is kept."""
         return (call.argument,) if call.action == "put" else ()
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
-        """What is found."""
         return (result,) if call.action == "get" and result is not None else ()
 
     @property
     def cells_room(self) -> int:
-        """For how many keys there is room; 0 for any number."""
-        return self._room if isinstance(self._room, int) else 0
+        return self._capacity if isinstance(self._capacity, int) else 0
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
-        """A get that nobody answered had an effect only if it found something."""
+        """Yield the access. A pending get has an effect only if it was a hit."""
         if call.action == "put":
             yield Touch(call.key, left=call.argument)
         else:
             yield Touch(call.key, missed=None) if result is MISSING else Touch(call.key, found=result)
 
-    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
-        """Which keys it keeps, in words."""
-        return f"the cache keeps {', '.join(to_json(key) for key, _ in state) or 'nothing'}"
+    def explain(self, state: Entries, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
+        return f"the cache holds {', '.join(to_json(key) for key, _ in state) or 'nothing'}"

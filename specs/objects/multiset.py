@@ -1,37 +1,46 @@
-"""A set that may have an element several times."""
+"""The model of a multiset."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
 from ..model import NO_SUCH_SUM, Call, Shift
+from ..scenes import Scene, SceneStage
+from .base import BuiltinModel, CallMix, with_number
 
 
-class Multiset:
-    """`add` puts its argument in once more, `remove` takes it out once, or answers false, and `count` tells how often it is there."""
+def _random_call(bits: int, key: Value, _number: int, _state: Any) -> Call:
+    return Call(("add", "count", "remove", "add")[bits & 3], key, bits >> 2 & 15)
+
+
+def _lost_element(stage: SceneStage) -> None:
+    element = stage.number()
+    stage.call(0, "add", element)
+    stage.call(1, "count", element, result=0)
+
+
+class Multiset(BuiltinModel):
+    """A multiset: `add` adds one copy of its argument, `remove` removes one or returns false, and `count` returns their number."""
 
     name: ClassVar = "multiset"
     adds_up: ClassVar = True
     sums: ClassVar = (("the count", 0),)
     actions: ClassVar = frozenset({"add", "count", "remove"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"add": None, "remove": True}
-
-    def __init__(self, initial: Value | Missing = MISSING) -> None:
-        """Whatever there is at first, no element is in it."""
+    call_mix: ClassVar = CallMix(ask=_random_call, change=with_number("add"))
+    scenes: ClassVar[Mapping[str, Scene]] = {"lost-element": _lost_element}
 
     def shard(self, call: Call) -> Value:
-        """Nothing that is done to one element shows in another."""
+        """Treat each element as an independent object, whose state is its count."""
         return (call.key, call.argument)
 
     def initial(self) -> int:
-        """No element is there."""
         return 0
 
     def step(self, state: int, call: Call) -> Iterator[tuple[int, Value]]:
-        """How often the element is there afterwards, and the answer."""
         match call.action:
             case "add":
                 yield state + 1, None
@@ -41,11 +50,9 @@ class Multiset:
                 yield state, state
 
     def is_pure(self, call: Call, result: Value) -> bool:
-        """To count changes nothing, nor does a removal that was refused."""
         return call.action == "count" or result is False
 
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
-        """What is added or removed, or counted."""
         if call.action == "add":
             yield Shift(added=1)
         elif call.action == "remove":
@@ -53,15 +60,12 @@ class Multiset:
         elif result is not MISSING:
             yield Shift(least=result, most=result) if type(result) is int else NO_SUCH_SUM
 
-    def leaves(self, call: Call, result: Value) -> Iterator[int]:
-        """A count tells how often the element is there, and so does a removal that was refused."""
+    def state_after(self, call: Call, result: Value) -> Iterator[int]:
         if (call.action == "count" and type(result) is int) or (call.action == "remove" and result is False):
             yield int(result)
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """A count is no element."""
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
     def explain(self, state: int, call: Call) -> str:
-        """How often the element is there, in words."""
-        return f"{to_json(call.argument)} is there {state} times"
+        return f"{to_json(call.argument)} occurs {state} times"

@@ -1,4 +1,4 @@
-"""Locks, each of which one client holds at a time."""
+"""The models of mutual exclusion locks."""
 
 from __future__ import annotations
 
@@ -8,138 +8,138 @@ from typing import ClassVar, NamedTuple, Self
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, same, to_json
 from ..model import ActsAs, Call, Shift, acts_as
+from ..scenes import Scene
+from .base import BuiltinModel
 from .cell import present
 from .semaphore import Semaphore
 
 
 class LockState(NamedTuple):
-    """Who holds a lock, how many times over, and the highest fence that was given out with it."""
+    """The holder of a lock, its hold count, and the highest fencing token issued."""
 
     holder: Value = None
     times: int = 0
     fence: int = 0
 
 
-class Mutex:
-    """`acquire` takes the lock, or answers false while it is held; `release` gives it back, whoever took it.
+class Mutex(BuiltinModel):
+    """A lock: `acquire` takes it, or returns false if it is held; any client may `release` it.
 
     Args:
-        initial: who holds it at first; MISSING and null mean nobody, unless the header of a history says otherwise.
+        initial: The initial holder. Default: from the history's header, or none.
     """
 
     name: ClassVar = "mutex"
     sums: ClassVar = Semaphore.sums
     actions: ClassVar = frozenset({"acquire", "release"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
+    is_guessable: ClassVar = True
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "acquire": ("lock", "try-lock", "try-acquire"),
+        "release": ("unlock",),
+    }
+    call_mix: ClassVar = Semaphore.call_mix
+    scenes: ClassVar[Mapping[str, Scene]] = Semaphore.scenes
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
 
     @property
     def acts_as(self) -> ActsAs | None:
-        """There is one permit, where nobody has it at first."""
         return None if self.initial().times else ActsAs("permits", {"acquire": "take", "release": "give"}, size=1)
 
     @property
     def shifts(self) -> Callable[[Call, Value | Missing], Iterator[Shift]] | None:
-        """Those of a semaphore, where it acts as one."""
         return Semaphore().shifts if acts_as(self) else None
 
-    def starting(self, value: Value) -> Self:
-        """The same lock, held by `value` at first unless it was told who holds it."""
+    def with_initial(self, value: Value) -> Self:
         return type(self)(value) if isinstance(self._initial, Missing) else self
 
     def initial(self) -> LockState:
-        """Who holds it before anything happened."""
         holder = present(self._initial)
         return LockState() if holder is None else LockState(holder, 1)
 
     def step(self, state: LockState, call: Call) -> Iterator[tuple[LockState, Value]]:
-        """The lock afterwards, and whether it was taken or given back."""
-        if call.action == "acquire" and self._may_take(state, call):
+        if call.action == "acquire" and self._may_acquire(state, call):
             yield LockState(self.who(call), state.times + 1, state.fence), True
-        elif call.action == "release" and self._may_give_back(state, call):
+        elif call.action == "release" and self._may_release(state, call):
             yield LockState(state.holder if state.times > 1 else None, state.times - 1, state.fence), True
         else:
             yield state, False
 
-    def who(self, call: Call) -> Value:  # noqa: ARG002  # other locks tell clients apart
-        """Who holds the lock if this call takes it."""
+    def who(self, call: Call) -> Value:  # noqa: ARG002  # subclasses distinguish clients
+        """Return the holder of the lock if this call acquires it."""
         return None
 
-    def _may_take(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
+    def _may_acquire(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
         return not state.times
 
-    def _may_give_back(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
+    def _may_release(self, state: LockState, call: Call) -> bool:  # noqa: ARG002
         return state.times > 0
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # it holds for both actions
-        """Whoever is refused changes nothing."""
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
         return result is False
 
-    def meets(self, call: Call, result: Value) -> Iterator[LockState]:
-        """Whoever takes it has found it free."""
+    def states_before(self, call: Call, result: Value) -> Iterator[LockState]:
         if call.action == "acquire" and result is True:
             yield LockState()
 
-    def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[LockState]:
-        """It is held by whoever gives it back first."""
-        first = next((call for call, _ in told if call.action == "release"), None)
+    def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[LockState]:
+        """Yield the state in which the first client to release the lock holds it."""
+        first = next((call for call, _ in operations if call.action == "release"), None)
         if first is not None:
             yield LockState(self.who(first), 1)
 
     def explain(self, state: LockState, call: Call) -> str:  # noqa: ARG002  # there is one lock to a key
-        """Who holds it, in words."""
         if not state.times:
-            return "nobody holds the lock"
+            return "the lock is free"
         return "the lock is held" + ("" if state.holder is None else f" by {to_json(state.holder)}")
 
 
 class OwnedMutex(Mutex):
-    """A mutex that only its holder gives back: who an `acquire` names, or else the process that it came from."""
+    """A mutex that only its holder may release; the holder is the argument of `acquire`, or else the calling process."""
 
     name: ClassVar = "owned-mutex"
     by_process: ClassVar = True
 
     def who(self, call: Call) -> Value:
-        """Whom the call names, or else its process."""
         return call.process if call.argument is None else call.argument
 
-    def _may_give_back(self, state: LockState, call: Call) -> bool:
+    def _may_release(self, state: LockState, call: Call) -> bool:
         return state.times > 0 and same(state.holder, self.who(call))
 
 
 class ReentrantMutex(OwnedMutex):
-    """An owned mutex that its holder may take again, and gives back as many times."""
+    """An owned mutex that its holder may acquire repeatedly, and must release equally often."""
 
     name: ClassVar = "reentrant-mutex"
 
-    def meets(self, call: Call, result: Value) -> Iterator[LockState]:  # noqa: ARG002  # it holds for all
-        """Whoever takes it may have held it any number of times."""
+    def states_before(self, call: Call, result: Value) -> Iterator[LockState]:  # noqa: ARG002  # noqa: ARG002
+        """Yield nothing: the hold count before an acquire is unbounded."""
         yield from ()
 
-    def _may_take(self, state: LockState, call: Call) -> bool:
-        return not state.times or self._may_give_back(state, call)
+    def _may_acquire(self, state: LockState, call: Call) -> bool:
+        return not state.times or self._may_release(state, call)
 
 
 class FencedMutex(ReentrantMutex):
-    """A reentrant mutex whose `acquire` answers with a fence: a number that is higher for each new holder."""
+    """A reentrant mutex whose `acquire` returns a fencing token, which increases with each new holder."""
 
     name: ClassVar = "fenced-mutex"
 
     def step(self, state: LockState, call: Call) -> Iterator[tuple[LockState, Value]]:
-        """The lock afterwards, with the lowest fence that may be given out; others may be, too."""
-        for after, answer in super().step(state, call):
-            if call.action == "release" or answer is False:
-                yield after, answer
+        """Yield the next state with the lowest valid token. `accepts` also allows higher tokens."""
+        for after, expected in super().step(state, call):
+            if call.action == "release" or expected is False:
+                yield after, expected
             else:
                 fence = state.fence + (not state.times)
                 yield after._replace(fence=fence), fence
 
     def accepts(self, state: LockState, call: Call, result: Value | Missing) -> Iterator[LockState]:
-        """The lock afterwards, if it may have answered so; true says that there was a fence, and not which."""
-        for after, answer in self.step(state, call):
-            if isinstance(result, Missing) or same(answer, result) or (result is True and answer is not False):
+        """Yield the next state if `result` is possible. The result true stands for an unknown token."""
+        for after, expected in self.step(state, call):
+            if isinstance(result, Missing) or same(expected, result) or (result is True and expected is not False):
                 yield after
-            elif type(answer) is int and type(result) is int and not state.times and result > answer:
+            elif type(expected) is int and type(result) is int and not state.times and result > expected:
                 yield after._replace(fence=result)

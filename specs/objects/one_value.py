@@ -1,4 +1,4 @@
-"""A decision that is made once: consensus, as whoever proposes sees it."""
+"""The model of single-value consensus, as proposers observe it."""
 
 from __future__ import annotations
 
@@ -10,16 +10,14 @@ from ..model import Call
 
 
 class OneValue:
-    """The first value that is proposed is chosen, and is the answer to every proposal. Null is no value."""
+    """Consensus: the first proposed value is chosen, and every `propose` returns it. Null is not a value."""
 
     name: ClassVar = "one-value"
     actions: ClassVar = frozenset({"propose"})
 
     def initial(self) -> Value:
-        """Nothing is chosen."""
         return None
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
-        """What is chosen now."""
         chosen = call.argument if state is None else state
         yield chosen, chosen

@@ -1,4 +1,4 @@
-"""What many registers hold, as an immutable value that is cheap to change, to compare and to hash."""
+"""A persistent map of register values that is cheap to update, compare and hash."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from typing import Any, Final, TypeAlias
 from ...histories.values import Value, identity
 
 Page: TypeAlias = Mapping[Any, tuple[Any, Value]]
-"""Values by register, each with its identity before it, so that `true` and `1` are two."""
+"""A part of the map. Each value is paired with its identity, so that `true` and `1` differ."""
 
 PAGES: Final = 64
-"""Among how many the registers are spread: a write copies one of them."""
+"""The number of pages. A write copies one page."""
 
 
 class Registers:
-    """What registers hold, by the identity of their keys; immutable, and equal where all hold the same.
+    """An immutable map from the identity of a key to its value.
 
-    A long history leaves as many of these as it has transactions, and each may hold thousands of keys. So two that follow
-    each other share all pages but those that were written, and neither comparing nor hashing looks at those.
+    A long history produces one state per transaction, each with up to thousands of keys. Consecutive states therefore
+    share all pages that were not written, and neither comparison nor hashing visits shared pages.
     """
 
     __slots__ = ("_hash", "_pages")
@@ -32,13 +32,12 @@ class Registers:
     def __hash__(self) -> int:
         return self._hash
 
-    def get(self, register: Any, began: Value) -> Value:
-        """What a register holds; `began`, where nobody has written anything else."""
+    def get(self, register: Any, default: Value) -> Value:
         held = self._pages[hash(register) % PAGES].get(register)
-        return began if held is None else held[1]
+        return default if held is None else held[1]
 
     def holding(self, register: Any, value: Value) -> Registers:
-        """The same, but for this register."""
+        """Return a copy in which `register` holds `value`."""
         number = hash(register) % PAGES
         page = dict(self._pages[number])
         held = identity(value), value
@@ -49,7 +48,7 @@ class Registers:
         return Registers((*self._pages[:number], page, *self._pages[number + 1 :]), code)
 
     def without(self, register: Any) -> Registers:
-        """The same, but this register holds what it began with."""
+        """Return a copy in which `register` has its initial value."""
         number = hash(register) % PAGES
         page = dict(self._pages[number])
         if register not in page:

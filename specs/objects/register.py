@@ -1,77 +1,100 @@
-"""One cell that is read and written."""
+"""The model of a read/write register."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import ClassVar, Self
+from typing import Any, ClassVar, Final, Self
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value
 from ..model import ActsAs, Call, Touch
+from ..scenes import READ_SCENES, Scene
+from .base import BuiltinModel, CallMix, with_number
 from .cell import held_after, holds, present
 
+INITIAL_READ: Final = "read-init"
+"""The action by which some clients read a register before the first write."""
 
-class Register:
-    """A cell: `read` answers what it holds, `write` replaces it; null is absence.
+
+def _random_call(bits: int, key: Value, number: int, _state: Any) -> Call:
+    return Call("read", key) if bits & 1 else Call("write", key, number)
+
+
+class Register(BuiltinModel):
+    """A register: `read` returns its value and `write` replaces it; null means absent.
 
     Args:
-        initial: what it holds at first; MISSING means absent, unless the header of a history says otherwise.
+        initial: The initial value. Default: from the history's header, or absent.
     """
 
     name: ClassVar = "register"
     actions: ClassVar = frozenset({"read", "write"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"write": None}
     is_cell: ClassVar = True
+    is_guessable: ClassVar = True
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "read": (
+            *("r", INITIAL_READ, "load", "fetch", "lookup", "look-up", "query", "retrieve"),
+            *("hget", "mget", "multi-get", "get-many"),
+        ),
+        "write": ("w", "store", "save", "set", "update", "hset"),
+    }
+    call_mix: ClassVar = CallMix(ask=_random_call, read="read", change=with_number("write"))
+    scenes: ClassVar[Mapping[str, Scene]] = READ_SCENES
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         self._initial = initial
 
     @property
     def acts_as(self) -> ActsAs:
-        """A register, by its own words."""
+        """The declaration that selects the register monitor."""
         return ActsAs("register", {action: action for action in self.actions}, self.initial())
 
-    def starting(self, value: Value) -> Self:
-        """The same cell, holding `value` at first unless it was told what it holds."""
+    def with_initial(self, value: Value) -> Self:
+        """Return a register that initially holds `value`, or `self` if it already has an initial value."""
         return type(self)(value) if isinstance(self._initial, Missing) else self
 
+    starting = with_initial
+
     def initial(self) -> Value:
-        """What it holds before anything happened."""
+        """Return the initial value."""
         return present(self._initial)
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
-        """The cell afterwards, and the answer."""
+        """Yield the next value and the result."""
         match call.action:
             case "read":
                 yield state, state
             case "write":
                 yield call.argument, None
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # the contract's; a read is pure whatever it read
-        """A read changes nothing."""
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
+        """Return whether the operation is a read."""
         return call.action == "read"
 
     def puts(self, call: Call) -> tuple[Value, ...]:
-        """What is written."""
+        """Return the value that a write stores."""
         return (call.argument,) if call.action == "write" else ()
 
     def shows(self, call: Call, result: Value) -> tuple[Value, ...]:
-        """What is read."""
+        """Return the value that a read observed."""
         return (result,) if call.action == "read" else ()
 
     @property
     def cells_start(self) -> Value:
-        """What it holds at first."""
+        """The initial value, for `touches`."""
         return self.initial()
 
     def touches(self, call: Call, result: Value | Missing) -> Iterator[Touch]:
-        """What is read, or written."""
+        """Yield the read or the write."""
         yield Touch(found=result) if call.action == "read" else Touch(left=call.argument)
 
-    def leaves(self, call: Call, result: Value) -> Iterator[Value]:
-        """What was written, or read."""
+    def state_after(self, call: Call, result: Value) -> Iterator[Value]:
+        """Yield the value that was written or read."""
         return held_after(self.touches(call, result))
 
+    leaves = state_after
+
     def explain(self, state: Value, call: Call) -> str:
-        """What it holds, in words."""
+        """Describe the register's value."""
         return holds("register", state, call)

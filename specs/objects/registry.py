@@ -1,105 +1,64 @@
-"""The models that upheld knows by name, and a guess for a history that names none."""
+"""The built-in models by name, and a guess for a history that does not name its model."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import Any, Final, TypeAlias
+from importlib import import_module
+from typing import Any, Final
 
 import msgspec
 
-from ...histories.errors import MalformedHistory, UsageError, no_such
-from ...histories.event import MISSING, Missing, Operation
+from ...histories.errors import UsageError, no_such
+from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Value
-from ..model import Call, Model
-from .bag import Bag, PriorityQueue
-from .bank import Bank
-from .bounded_queue import BlockingQueue, BoundedQueue
-from .cas_register import CasRegister
-from .counter import Counter
-from .deque import Deque
-from .element_set import ElementSet
-from .kv import KeyValue
-from .log import Log
-from .lossy_map import LossyMap
-from .lru_cache import LruCache
-from .multi_register import MultiRegister
-from .multiset import Multiset
-from .mutex import FencedMutex, Mutex, OwnedMutex, ReentrantMutex
-from .queue import Queue, Stack
-from .register import Register
-from .relaxed_queue import RelaxedQueue
-from .semaphore import Semaphore
-from .unique_ids import UniqueIds
+from ..model import Model
+from .base import BuiltinModel
 
-ModelClass: TypeAlias = type[
-    Register
-    | CasRegister
-    | KeyValue
-    | Bank
-    | LossyMap
-    | MultiRegister
-    | Queue
-    | Stack
-    | Counter
-    | Mutex
-    | Semaphore
-    | ElementSet
-    | Multiset
-    | Log
-    | UniqueIds
-    | LruCache
-]
+MODELS: Final[dict[str, type[BuiltinModel]]] = {}
+"""The built-in models by name. Of two models with the same actions, the simpler one comes first."""
 
-MODELS: Final[Mapping[str, ModelClass]] = {
-    model.name: model
-    for model in (
-        Register,
-        CasRegister,
-        KeyValue,
-        Bank,
-        LossyMap,
-        MultiRegister,
-        Queue,
-        Stack,
-        Deque,
-        PriorityQueue,
-        Bag,
-        BoundedQueue,
-        BlockingQueue,
-        RelaxedQueue,
-        Counter,
-        Mutex,
-        OwnedMutex,
-        ReentrantMutex,
-        FencedMutex,
-        Semaphore,
-        ElementSet,
-        Multiset,
-        Log,
-        UniqueIds,
-        LruCache,
-    )
-}
-"""Every shipped model by name; of two that understand the same actions, the simpler one comes first."""
 
-UNGUESSED: Final = frozenset(
-    model.name
-    for model in (
-        *(Counter, Queue, Stack, Deque, PriorityQueue, Bag, BoundedQueue, BlockingQueue, RelaxedQueue),
-        *(Semaphore, ElementSet, Multiset, Log, UniqueIds, LruCache),
-    )
-)
-"""Models that nobody gets who did not name them: a set is added to and read as a counter is; and actions do not tell in which
-order elements are meant to come out, or for how much there is room."""
+def add_model(path: str) -> None:
+    """Register the `BuiltinModel` subclass at `module:Class`. A module name that starts with a dot is in this package."""
+    module, _, name = path.partition(":")
+    model = getattr(import_module(module, __package__), name)
+    assert model.name not in MODELS, f"two models are named {model.name}"
+    MODELS[model.name] = model
+
+
+add_model(".register:Register")
+add_model(".cas_register:CasRegister")
+add_model(".kv:KeyValue")
+add_model(".bank:Bank")
+add_model(".lossy_map:LossyMap")
+add_model(".multi_register:MultiRegister")
+add_model(".queue:Queue")
+add_model(".queue:Stack")
+add_model(".deque:Deque")
+add_model(".bag:PriorityQueue")
+add_model(".bag:Bag")
+add_model(".bounded_queue:BoundedQueue")
+add_model(".bounded_queue:BlockingQueue")
+add_model(".relaxed_queue:RelaxedQueue")
+add_model(".counter:Counter")
+add_model(".mutex:Mutex")
+add_model(".mutex:OwnedMutex")
+add_model(".mutex:ReentrantMutex")
+add_model(".mutex:FencedMutex")
+add_model(".semaphore:Semaphore")
+add_model(".element_set:ElementSet")
+add_model(".multiset:Multiset")
+add_model(".log:Log")
+add_model(".unique_ids:UniqueIds")
+add_model(".lru_cache:LruCache")
 
 
 class Guess(msgspec.Struct, frozen=True):
-    """A model that fits a history which was not declared to be about any.
+    """A model guessed from the actions of a history.
 
     Attributes:
-        model: the model.
-        note: a sentence that says that, and from what, it was guessed; it belongs beside every verdict that rests on it.
+        model: The model.
+        note: A sentence that explains the guess. Show it with every verdict that depends on the guess.
     """
 
     model: Model[Any]
@@ -107,14 +66,14 @@ class Guess(msgspec.Struct, frozen=True):
 
 
 def model_named(name: str, *, initial: Value | Missing = MISSING) -> Model[Any]:
-    """The shipped model of that name.
+    """Return an instance of the built-in model `name`.
 
     Args:
-        name: a key of `MODELS`.
-        initial: what its objects hold at first; MISSING leaves that to the header of the history.
+        name: A key of `MODELS`.
+        initial: The initial value of its objects. MISSING defers to the history's header.
 
     Raises:
-        UsageError: there is none; the text lists those that there are.
+        UsageError: There is no such model.
     """
     if name not in MODELS:
         raise no_such("model", name, sorted(MODELS))
@@ -122,36 +81,21 @@ def model_named(name: str, *, initial: Value | Missing = MISSING) -> Model[Any]:
 
 
 def guess_model(history: History, *, initial: Value | Missing = MISSING) -> Guess:
-    """The first of `MODELS` that understands every action of the history's clients.
+    """Return the first guessable model that has every action in the history.
 
     Raises:
-        UsageError: none does, or there is no action to guess from.
+        UsageError: No model matches, or the history has no operations.
     """
     actions = sorted({operation.action for operation in history.operations})
     if not actions:
         raise UsageError(
-            "the history holds no operation to guess a model from; name one of " + ", ".join(sorted(MODELS))
+            "the history has no operations to guess a model from; name one of " + ", ".join(sorted(MODELS))
         )
     for name, model in MODELS.items():
-        if model.actions.issuperset(actions) and name not in UNGUESSED:
-            _must_take(model(initial), history.operations)
+        if model.is_guessable and model.actions.issuperset(actions):
+            model(initial).confirm_guess(history.operations)
             return Guess(model(initial), f"the model {name} was guessed from the actions {', '.join(actions)}")
     raise UsageError(
-        f"no model understands all of the actions {', '.join(actions)}; there are "
+        f"no model understands all of the actions {', '.join(actions)}; the models are "
         + "; ".join(f"{name} ({', '.join(sorted(model.actions))})" for name, model in MODELS.items())
     )
-
-
-def _must_take(model: Model[Any], operations: Iterable[Operation]) -> None:
-    """Refuse a model of transactions for transactions that are made of something else: their action does not tell.
-
-    Raises:
-        UsageError: so it is.
-    """
-    if not isinstance(model, MultiRegister):
-        return
-    try:
-        for operation in operations:
-            model.examine(Call(operation.action, operation.key, operation.argument))
-    except MalformedHistory as problem:
-        raise UsageError(f"no model understands these transactions: {problem.problem}") from problem

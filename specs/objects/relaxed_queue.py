@@ -1,4 +1,4 @@
-"""A queue that keeps its order only roughly."""
+"""The model of a k-out-of-order queue."""
 
 from __future__ import annotations
 
@@ -8,38 +8,42 @@ from typing import ClassVar
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, to_json
-from ..model import ActsAs, AsRow
-from .queue import IN_WORDS_OF_QUEUES, Queue, Waiting
+from ..model import ActsAs, DequeShape
+from .queue import QUEUE_ACTIONS, Elements, Queue
 
 
 class RelaxedQueue(Queue):
-    """The k-out-of-order queue: `dequeue` and `peek` answer one of the k elements that wait longest, or null where none waits.
+    """A k-out-of-order queue: `dequeue` and `peek` return one of the k oldest elements, or null if it is empty.
 
     Args:
-        initial: k; MISSING means 1, unless the header of a history says more. No element waits at first.
+        initial: k. Default: from the history's header, or 1. The queue starts empty.
     """
 
     name: ClassVar = "relaxed-queue"
+    is_sized: ClassVar = True
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
-            raise MalformedHistory(f"a {self.name} starts with its k, a number from 1, and {to_json(initial)} is none")
+            raise MalformedHistory(
+                f"the initial value of a {self.name} is k, an integer of at least 1; got {to_json(initial)}"
+            )
         super().__init__()
         self._k = initial
 
+    @classmethod
+    def can_plant(cls, anomaly: str, size: int) -> bool:
+        return anomaly != "out-of-order" or size == 1
+
     @property
     def acts_as(self) -> ActsAs | None:
-        """With a k of 1 it is a queue."""
-        return ActsAs(Queue.name, IN_WORDS_OF_QUEUES) if self.as_row.reach == 1 else None
+        return ActsAs(Queue.name, QUEUE_ACTIONS) if self.as_deque.reach == 1 else None
 
     @property
-    def as_row(self) -> AsRow:
-        """A queue, with its k."""
-        return AsRow(self.ends, reach=self._k if isinstance(self._k, int) else 1)
+    def as_deque(self) -> DequeShape:
+        return DequeShape(self.ends, reach=self._k if isinstance(self._k, int) else 1)
 
-    def starting(self, value: Value) -> RelaxedQueue:
-        """The same queue, with this k unless it was told its own."""
+    def with_initial(self, value: Value) -> RelaxedQueue:
         return type(self)(value) if isinstance(self._k, Missing) else self
 
-    def _next(self, state: Waiting) -> Iterator[int]:
+    def _next(self, state: Elements) -> Iterator[int]:
         yield from range(min(len(state), 1 if isinstance(self._k, Missing) else self._k))

@@ -1,4 +1,4 @@
-"""A counter whose clients have their own words for what they do to it, some of which answer with the sum."""
+"""The model of a counter with configurable actions, some of which return the sum."""
 
 from __future__ import annotations
 
@@ -9,27 +9,28 @@ from typing import ClassVar, Literal, NamedTuple, Self
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value
 from ..model import ActsAs, Call
-from .counter import NEAR, integer
+from .base import AliasedModel
+from .counter import NEARBY_UPDATES_MAX, integer
 
 
 class Word(NamedTuple):
-    """What an action does to a counter.
+    """The meaning of one action of a counter.
 
     Attributes:
-        sign: 1 where it adds, -1 where it subtracts, 0 where it only looks.
-        answers: with the sum `before` or `after` that, or with `nothing`.
+        sign: 1 if the action adds, -1 if it subtracts, and 0 if it only reads.
+        answers: Whether it returns the sum `before` the change, the sum `after` it, or `nothing`.
     """
 
     sign: int
     answers: Literal["before", "after", "nothing"]
 
 
-class SpokenCounter:
-    """A counter with actions such as `get_and_increment`: they count by their argument, or by 1 where there is none.
+class SpokenCounter(AliasedModel):
+    """A counter with actions such as `get_and_increment`, which change it by their argument (default 1).
 
     Args:
-        words: what each action does.
-        initial: the sum at first; MISSING means 0, unless the header of a history says otherwise.
+        words: The meaning of each action.
+        initial: The initial sum. Default: from the history's header, or 0.
     """
 
     name: ClassVar = "counter"
@@ -42,56 +43,49 @@ class SpokenCounter:
 
     @property
     def acts_as(self) -> ActsAs | None:
-        """It gives out tickets where everybody who counts by one is told the sum before that."""
+        """The declaration that selects the ticket monitor, if every update is a fetch-and-add."""
         known = {(1, "before"): "take", (0, "before"): "look", (0, "after"): "look"}
         words = {action: known.get((word.sign, word.answers), "") for action, word in self._words.items()}
         return None if self.initial() or "" in words.values() else ActsAs("tickets", words)
 
-    def starting(self, value: Value) -> Self:
-        """The same counter, beginning with that sum unless it was told with which."""
+    def with_initial(self, value: Value) -> Self:
         return type(self)(self._words, value) if isinstance(self._initial, Missing) else self
 
     def initial(self) -> int:
-        """The sum before anything happened."""
         return 0 if isinstance(self._initial, Missing) else integer(self._initial)
 
-    def examine(self, call: Call) -> None:
-        """What it counts by is an integer."""
+    def validate(self, call: Call) -> None:
         self._change(call)
 
     def step(self, state: int, call: Call) -> Iterator[tuple[int, Value]]:
-        """The sum afterwards, and the answer."""
         after = state + self._change(call)
         yield after, {"before": state, "after": after, "nothing": None}[self._words[call.action].answers]
 
-    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # the contract's; a look changes nothing
-        """Whoever only looks changes nothing."""
+    def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
         return not self._words[call.action].sign
 
-    def meets(self, call: Call, result: Value) -> Iterator[int]:
-        """An answer tells the sum before it."""
+    def states_before(self, call: Call, result: Value) -> Iterator[int]:
         word = self._words[call.action]
         if word.answers != "nothing" and type(result) is int:
             yield result - (self._change(call) if word.answers == "after" else 0)
 
-    def may_begin(self, told: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
-        """What the first answer leaves, less what was counted before it, or by operations that ended near it."""
-        sums = [0, *accumulate(self._change(call) for call, _ in told)]
-        for at, (call, result) in enumerate(told):
-            for seen in () if isinstance(result, Missing) else self.meets(call, result):
-                yield from (seen - counted for counted in sums[max(0, at - NEAR) : at + NEAR])
+    def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
+        """Yield the first observed sum minus the changes before it, allowing for operations that completed near it."""
+        sums = [0, *accumulate(self._change(call) for call, _ in operations)]
+        for at, (call, result) in enumerate(operations):
+            for seen in () if isinstance(result, Missing) else self.states_before(call, result):
+                yield from (
+                    seen - counted for counted in sums[max(0, at - NEARBY_UPDATES_MAX) : at + NEARBY_UPDATES_MAX]
+                )
                 return
 
-    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """Nothing that an answer shows by itself."""
+    def puts(self, call: Call) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
-    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # the contract's
-        """A sum does not show what was counted."""
+    def shows(self, call: Call, result: Value) -> tuple[Value, ...]:  # noqa: ARG002  # noqa: ARG002
         return ()
 
-    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # it holds the same for every call
-        """The sum, in words."""
+    def explain(self, state: int, call: Call) -> str:  # noqa: ARG002  # noqa: ARG002
         return f"the counter holds {state}"
 
     def _change(self, call: Call) -> int:

@@ -1,39 +1,56 @@
-"""Ids that are given out once."""
+"""The model of a unique ID generator."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import ClassVar, TypeAlias
+from collections.abc import Iterator, Mapping
+from typing import Any, ClassVar, TypeAlias
 
-from ...histories.event import MISSING, Missing
+from ...histories.event import Missing
 from ...histories.values import Value, to_json
-from ..model import ActsAs, Call
+from ..model import ActsAs, Call, Model
+from ..scenes import Scene, SceneStage
+from .base import BuiltinModel, CallMix, without_argument
 
-Given: TypeAlias = frozenset[str]
-"""The ids that somebody has, as JSON."""
+Issued: TypeAlias = frozenset[str]
+"""The IDs issued so far, as JSON text."""
 
 
-class UniqueIds:
-    """`generate` answers an id that nobody was given before, whatever it looks like."""
+def _same_id(stage: SceneStage) -> None:
+    stage.call(1, "generate", result=stage.call(0, "generate"))
+
+
+class UniqueIds(BuiltinModel):
+    """An ID generator: `generate` returns any value that it has not returned before."""
 
     name: ClassVar = "unique-ids"
     actions: ClassVar = frozenset({"generate"})
     acts_as: ClassVar = ActsAs("unique-ids", {"generate": "take"})
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "generate": ("next-id", "new-id", "generate-id", "get-id", "uuid", "new-uuid", "nextval")
+    }
+    call_mix: ClassVar = CallMix(ask=without_argument("generate"), change=without_argument("generate"))
+    scenes: ClassVar[Mapping[str, Scene]] = {"duplicate": _same_id}
 
-    def __init__(self, initial: Value | Missing = MISSING) -> None:
-        """Whatever there is at first, no id was given out."""
+    @classmethod
+    def for_generation(cls, initial: Value | Missing) -> Model[Any]:
+        return _CountedIds(initial)
 
-    def initial(self) -> Given:
-        """Nobody has an id."""
+    def initial(self) -> Issued:
         return frozenset()
 
-    def step(self, state: Given, call: Call) -> Iterator[tuple[Given, Value]]:  # noqa: ARG002  # there is one call
-        """The next number; others may be answered, too."""
+    def step(self, state: Issued, call: Call) -> Iterator[tuple[Issued, Value]]:  # noqa: ARG002  # there is one call
+        """Yield the next integer. `accepts` also allows any other new ID."""
         yield state | {str(len(state))}, len(state)
 
-    def accepts(self, state: Given, call: Call, result: Value | Missing) -> Iterator[Given]:  # noqa: ARG002
-        """The ids afterwards, if this one is new; one that nobody saw may have been any."""
+    def accepts(self, state: Issued, call: Call, result: Value | Missing) -> Iterator[Issued]:  # noqa: ARG002
         if isinstance(result, Missing):
             yield state
         elif (given := to_json(result)) not in state:
             yield state | {given}
+
+
+class _CountedIds(UniqueIds):
+    """A generator that only counts its IDs, so that generation takes linear time."""
+
+    def step(self, state: Any, call: Call) -> Iterator[tuple[Any, Value]]:  # noqa: ARG002  # there is one call
+        yield range(len(state) + 1), len(state)

@@ -1,0 +1,105 @@
+"""The base class of built-in models, through which a model declares everything that upheld needs to know about it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, ClassVar, TypeAlias
+
+import msgspec
+
+from ...histories.event import MISSING, Missing, Operation
+from ...histories.values import Value
+from ..model import OLD_NAMES, Call, Model
+from ..renamed import add_aliases
+from ..scenes import Scene
+
+CallFactory: TypeAlias = Callable[[int, Value, int, Any], Call]
+"""A function that builds a call from at least twelve random bits, a key, a value to write and that key's current state."""
+
+
+class CallMix(msgspec.Struct, frozen=True, kw_only=True):
+    """The calls that `upheld generate` makes to a model.
+
+    Attributes:
+        ask: Builds a random call.
+        change: Builds an update that no other call repeats or cancels, so that a later read must observe it.
+        read: The action that returns the whole state, or "" if there is none.
+        read_argument: The argument of that action.
+        initial: The initial value of the objects.
+    """
+
+    ask: CallFactory
+    change: CallFactory
+    read: str = ""
+    read_argument: Value = None
+    initial: Value | Missing = MISSING
+
+
+def with_number(action: str) -> CallFactory:
+    """Return a factory for calls of `action` whose argument is the value to write."""
+    return lambda _bits, key, number, _state: Call(action, key, number)
+
+
+def without_argument(action: str) -> CallFactory:
+    """Return a factory for calls of `action` that have no argument."""
+    return lambda _bits, key, _number, _state: Call(action, key)
+
+
+class AliasedModel:
+    """A mixin that makes renamed model members available under both names, also if a subclass overrides only one."""
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        add_aliases(cls, OLD_NAMES)
+
+
+class BuiltinModel(AliasedModel):
+    """A model that can be selected by name.
+
+    To add one, subclass this class in a new file and add a line to `registry.py`. The first line of the class docstring is
+    its description in `upheld list models`.
+
+    Attributes:
+        name: The name for `--model` and for history headers.
+        actions: The model's actions.
+        call_mix: The calls that `upheld generate` makes.
+        scenes: The anomalies that `upheld generate` can plant, by name.
+        is_sized: Whether the initial value is a size, which `upheld generate --size` sets.
+        is_guessable: Whether a history's actions suffice to select this model. They do not if other objects have the same
+            actions (a set and a counter), or if the model has an order or a capacity that the actions do not reveal.
+        synonyms: By action, other names that clients use for it, in lowercase with hyphens.
+        takes_raw_history: Whether inference must leave requests and results as recorded.
+    """
+
+    name: ClassVar[str]
+    actions: ClassVar[frozenset[str]]
+    call_mix: ClassVar[CallMix]
+    scenes: ClassVar[Mapping[str, Scene]] = {}
+    is_sized: ClassVar[bool] = False
+    is_guessable: ClassVar[bool] = False
+    synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {}
+    takes_raw_history: ClassVar[bool] = False
+
+    def __init__(self, initial: Value | Missing = MISSING) -> None:
+        """Accept the initial value from a header or from `--initial`. By default it is ignored."""
+
+    def initial(self) -> Any:
+        """Return the initial state."""
+        raise NotImplementedError
+
+    def step(self, state: Any, call: Call) -> Iterable[tuple[Any, Value]]:
+        """Yield every possible next state with its result."""
+        raise NotImplementedError
+
+    @classmethod
+    def for_generation(cls, initial: Value | Missing) -> Model[Any]:
+        """Return the model that executes a generated history. It may mutate states, since generation never backtracks."""
+        return cls(initial)
+
+    @classmethod
+    def can_plant(cls, anomaly: str, size: int) -> bool:  # noqa: ARG003  # for subclasses
+        """Return whether the scene `anomaly` is still a violation for an object of this size."""
+        return True
+
+    def confirm_guess(self, operations: Iterable[Operation]) -> None:
+        """Raise `UsageError` if the operations have this model's actions but belong to another kind of object."""
