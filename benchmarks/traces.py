@@ -1,4 +1,4 @@
-"""How long it takes to follow a trace of Raft as it grows, and how many changes of one are noticed.
+"""Benchmark trace validation on Raft traces of growing length, and count the mutations that it detects.
 
 python benchmarks/traces.py
 """
@@ -13,10 +13,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from upheld.checkers.traces import judged, validate
+from upheld.checkers.traces import trace_verdict, validate
 from upheld.checkers.traces.logs import notes
-from upheld.checkers.traces.mapping import opened
-from upheld.checkers.traces.mutations import power
+from upheld.checkers.traces.mapping import open_log
+from upheld.checkers.traces.mutations import run_mutations
 from upheld.checkers.verdict import word
 from upheld.claims.consensus.raft import SETTINGS, SYSTEM
 from upheld.harness.plan import Fault, Phases, PlannedOperation
@@ -27,25 +27,25 @@ from upheld.impl.node import MS, SECOND
 from upheld.specs.maps.raft_log import MAP
 
 SECONDS: Final = (1, 10, 100)
-"""How long the runs last; each second makes a thousand events."""
+"""The durations of the runs. Each second produces about a thousand events."""
 
 
 def main() -> int:
-    """Print both; answers 1 where a trace is not accepted."""
+    """Print both measurements. Return 1 if a trace is rejected."""
     print(f"{'events':>9}{'terms':>7}{'CPU s':>8}{'per 1,000':>11}")
     for seconds in SECONDS:
         trace = trace_of(seconds)
         gc.collect()
         begun = time.process_time()
-        verdict = judged(validate(*opened(MAP, notes(trace))))
+        verdict = trace_verdict(validate(*open_log(MAP, notes(trace))))
         took, events = time.process_time() - begun, verdict.evidence["events"]
         print(f"{events:>9,}{len(trace.of_kind('leads')):>7}{took:>8.2f}{1000 * took / events:>11.3f}  {word(verdict)}")
         if word(verdict) != "upheld":
             return 1
-    mapping, read = opened(MAP, notes(trace_of(1)))
+    mapping, read = open_log(MAP, notes(trace_of(1)))
     log = list(read)
-    found = power(mapping, log, count=len(log))
-    print(f"\nof {found.noticed + len(found.missed):,} changes {found.noticed:,} are noticed; not these:")
+    found = run_mutations(mapping, log, count=len(log))
+    print(f"\n{found.noticed:,} of {found.noticed + len(found.missed):,} mutations were detected; missed:")
     for change in found.missed:
         event = log[int(re.findall(r"\d+", change.replace(",", ""))[0]) - 1]
         print(f"  {change}: {event['node']} {event['kind']}")
@@ -53,7 +53,7 @@ def main() -> int:
 
 
 def trace_of(seconds: int) -> Trace:
-    """One run of three nodes, whose leader crashes once a second."""
+    """Return the trace of a three-node run whose leader crashes once per second."""
     end_ns = seconds * SECOND
     puts = [
         PlannedOperation(client=number % 4, at_ns=at_ns, action="put", key="x", argument=number)

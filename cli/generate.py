@@ -1,4 +1,4 @@
-"""`upheld generate`: histories made to order, with an anomaly planted if somebody asks for one."""
+"""The `upheld generate` command."""
 
 from __future__ import annotations
 
@@ -14,46 +14,46 @@ from .status import Status
 def generate(
     output: Output,
     target: Annotated[
-        str, Argument(metavar="FILE", help="What to write, compressed for .gz and .zst; - for standard output.")
+        str, Argument(metavar="FILE", help="Output file, compressed for .gz and .zst; - for standard output.")
     ] = "-",
     *,
     model: Annotated[
         str,
-        Option("--model", metavar="M", autocompletion=named("models"), help="Whose objects the processes use."),
+        Option("--model", metavar="M", autocompletion=named("models"), help="Model of the objects."),
     ] = "register",
-    operations: Annotated[int, Option(min=1, metavar="N", help="How many.")] = 1000,
-    processes: Annotated[int, Option(min=1, metavar="N", help="How many clients there are at a time.")] = 5,
+    operations: Annotated[int, Option(min=1, metavar="N", help="Number of operations.")] = 1000,
+    processes: Annotated[int, Option(min=1, metavar="N", help="Number of concurrent clients.")] = 5,
     keys: Annotated[
-        int | None, Option(min=1, metavar="N", help="How many objects; one, if the anomaly needs no more.")
+        int | None, Option(min=1, metavar="N", help="Number of objects. Default: 1, or as the anomaly needs.")
     ] = None,
     values: Annotated[
         int | None,
-        Option(min=1, metavar="N", help="How many different values; by default each write has its own."),
+        Option(min=1, metavar="N", help="Number of distinct values. Default: one per write."),
     ] = None,
     size: Annotated[
-        int | None, Option(min=1, metavar="N", help="The room of a queue or cache, the permits of a semaphore.")
+        int | None, Option(min=1, metavar="N", help="Capacity of a queue or cache, or permits of a semaphore.")
     ] = None,
     pending: Annotated[
-        float, Option(min=0, max=1, metavar="SHARE", help="Of operations whose outcome nobody knows.")
+        float, Option(min=0, max=1, metavar="SHARE", help="Fraction of operations that time out.")
     ] = 0.0,
-    failing: Annotated[float, Option(min=0, max=1, metavar="SHARE", help="Of operations that fail.")] = 0.0,
+    failing: Annotated[float, Option(min=0, max=1, metavar="SHARE", help="Fraction of operations that fail.")] = 0.0,
     anomaly: Annotated[
-        str, Option("--anomaly", metavar="A", help="What to plant in the middle, such as stale-read.")
+        str, Option("--anomaly", metavar="A", help="Anomaly to plant in the middle, such as stale-read.")
     ] = "",
 ) -> Status:
-    """Make a history to order, right or wrong in one way.
+    """Generate a valid history, or one with a planted anomaly.
 
-    Processes use the objects of a model, and their operations overlap.
+    Simulated clients run concurrent operations on the objects of a model.
 
-    The header says what was planted and where; `upheld check` does not look at that. Any number of operations fits into
-    memory, and the same options give the same bytes.
+    The header records the anomaly and its position; `upheld check` ignores both. The output is streamed, and the same
+    options produce the same bytes.
     """
     from ..histories.sinks import write_pieces
     from ..specs.generation import Order
     from ..specs.generation import generate as pieces
 
     if output.json and target == "-":
-        raise UsageError("--json and - both want standard output; name a file to write")
+        raise UsageError("--json and - both write to standard output; name an output file")
     order = Order(
         model=model,
         operations=operations,

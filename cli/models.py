@@ -1,4 +1,4 @@
-"""`--model`: a shipped model by its name, or somebody's own, whose mistakes are no bugs of upheld."""
+"""The `--model` option: loading of built-in and user-defined models, and reporting of errors in the latter."""
 
 from __future__ import annotations
 
@@ -14,27 +14,21 @@ if TYPE_CHECKING:
 
 
 def known_model(name: str | None) -> Model[Any] | str | None:
-    """The name of a shipped model, or the model that `file.py:Model` names.
-
-    Raises:
-        UsageError: there is none of that name.
-    """
+    """Return the name of a built-in model, or load the model at `file.py:Model`. Raise `UsageError` if there is none."""
     from ..specs.objects.registry import MODELS
 
     if name is not None and (":" in name or name.endswith(".py")):
         from ..harness.modules import fetch, model_of
 
-        return model_of(name if ":" in name else fetch(name))  # which says how to name it
+        return model_of(
+            name if ":" in name else fetch(name)
+        )  # without a colon, `fetch` raises an error that explains the syntax
     return None if name is None else one_of("--model", name, tuple(MODELS))
 
 
 @contextmanager
 def blamed(model: Model[Any] | str | None) -> Iterator[None]:
-    """What goes wrong in somebody's model, or with what its `step` yields, is told in a sentence.
-
-    Raises:
-        UsageError: so it did.
-    """
+    """Convert an exception caused by a user's model, or by what its `step` yields, to a `UsageError`."""
     try:
         yield
     except Exception as error:
@@ -52,6 +46,6 @@ def blamed(model: Model[Any] | str | None) -> Iterator[None]:
                     f"{as_typed(frame.f_code.co_filename)}, line {line}: the model raised {what}"
                 ) from error
         if any(frame.f_globals is vars(transitions) for frame, _ in frames):
-            rule = "`step` yields pairs of a state and an answer, and a state is hashable, as a tuple is"
+            rule = "`step` must yield (state, result) pairs, and states must be hashable"
             raise UsageError(f"the model {type(model).__name__} cannot be used ({what}); {rule}") from error
         raise

@@ -1,4 +1,4 @@
-"""`upheld spec`: protocols that are specified, and all of their states."""
+"""The `upheld spec` commands: model checking and trace validation."""
 
 from __future__ import annotations
 
@@ -9,47 +9,50 @@ from .epilogs import epilog
 from .options import nanoseconds, seconds
 from .output import Commands, Output, command
 from .parameters import Argument, Option
-from .specifications import blamed, bounds_of, map_of, specification_of
+from .specifications import bounds_of, map_of, report_user_errors, specification_of
 from .status import Status, gravest, status_of
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
 
-    from ..checkers.exploration.check import SpecAnswer
+    from ..checkers.exploration.check import PropertyResult
 
 spec: Final = Commands(
     name="spec",
-    help="Specify a protocol, and visit all of its states.",
+    help="Model-check a protocol, or validate a trace against it.",
     epilog=epilog("spec"),
 )
 
 
 def protocols(incomplete: str) -> list[str]:
-    """The protocols whose names begin so."""
-    from ..specs.protocols.registry import HOMES
+    from ..specs.protocols.registry import PROTOCOL_MODULES
 
-    return [name for name in HOMES if name.startswith(incomplete)]
+    return [name for name in PROTOCOL_MODULES if name.startswith(incomplete)]
 
 
 ProtocolArgument = Annotated[
     str,
     Argument(
-        metavar="PROTOCOL", autocompletion=protocols, help="A name of `upheld spec list`, or a file that exports SPEC."
+        metavar="PROTOCOL",
+        autocompletion=protocols,
+        help="A name from `upheld spec list`, or a file that exports SPEC.",
     ),
 ]
 BoundsOption = Annotated[
     list[str] | None,
-    Option("--bounds", metavar="NAME=N,...", help="How far to go; `upheld spec show` names what can be bounded."),
+    Option("--bounds", metavar="NAME=N,...", help="Bounds of the model; `upheld spec show` lists them."),
 ]
-VariantOption = Annotated[str, Option("--variant", metavar="V", help="One that is broken on purpose.")]
+VariantOption = Annotated[
+    str, Option("--mutant", "--variant", metavar="NAME", help="Use a deliberately broken version.")
+]
 
 
 def list_protocols(output: Output) -> Status:
-    """List the protocols that are specified."""
+    """List the built-in protocol specifications."""
     from ..reports.protocols import protocol_row, protocol_table
-    from ..specs.protocols.registry import HOMES, specification
+    from ..specs.protocols.registry import PROTOCOL_MODULES, specification
 
-    rows = [protocol_row(specification(name)) for name in HOMES]
+    rows = [protocol_row(specification(name)) for name in PROTOCOL_MODULES]
     output.show(lambda: protocol_table(rows))
     output.emit_json({"protocols": rows})
     return Status.UPHELD
@@ -58,20 +61,20 @@ def list_protocols(output: Output) -> Status:
 def show(
     output: Output, protocol: ProtocolArgument, *, bounds: BoundsOption = None, variant: VariantOption = ""
 ) -> Status:
-    """Show what a protocol says.
+    """Describe a protocol.
 
-    That is what can happen, what must be true, what can be bounded, and how it is broken on purpose. Few states are drawn.
+    Shows its bounds, actions, invariants, liveness properties and mutants, and draws the state graph if it is small.
     """
-    from ..reports.protocols import Described, drawn
+    from ..reports.protocols import ProtocolDescription, draw_states
     from ..specs.protocols import rules_of
 
     found = specification_of(protocol)
-    with blamed(found.protocol):
-        told = bounds_of(bounds or [])
-        rules = rules_of(found.built(variant, told))
-        described = Described(found, {**found.bounds, **told}, rules, drawn(rules))
+    with report_user_errors(found.protocol):
+        overrides = bounds_of(bounds or [])
+        rules = rules_of(found.built(variant, overrides))
+        described = ProtocolDescription(found, {**found.bounds, **overrides}, rules, draw_states(rules))
         output.show(lambda: described)
-    output.emit_json(described.told())
+    output.emit_json(described.to_json())
     return Status.UPHELD
 
 
@@ -81,111 +84,113 @@ def explore(
     *,
     bounds: BoundsOption = None,
     variant: VariantOption = "",
-    liveness: Annotated[bool, Option("--liveness", help="Also whether what must come true does.")] = False,
-    refinement: Annotated[
-        bool, Option("--refinement", help="Also whether a simpler protocol could do the same.")
+    liveness: Annotated[bool, Option("--liveness", help="Also check liveness properties.")] = False,
+    refinement: Annotated[bool, Option("--refinement", help="Also check that it refines its abstraction.")] = False,
+    symmetry: Annotated[bool, Option("--symmetry", help="Apply symmetry reduction.")] = False,
+    fingerprints: Annotated[
+        bool, Option("--fingerprints", "--lean", help="Store 64-bit state fingerprints to save memory.")
     ] = False,
-    symmetry: Annotated[bool, Option("--symmetry", help="Take states for one that differ in names alone.")] = False,
-    lean: Annotated[bool, Option("--lean", help="Keep 64 bits of each state, for more of them.")] = False,
-    jobs: Annotated[int, Option("--jobs", "-j", min=1, metavar="N", help="Processes that share the work.")] = 1,
-    states: Annotated[int, Option(min=1, metavar="N", help="Give up after so many states.")] = 5_000_000,
-    timeout: Annotated[str | None, Option(metavar="S", help="Wall time for each answer, such as 90s.")] = None,
+    jobs: Annotated[int, Option("--jobs", "-j", min=1, metavar="N", help="Number of worker processes.")] = 1,
+    states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 5_000_000,
+    timeout: Annotated[str | None, Option(metavar="S", help="Time limit for each check, such as 90s.")] = None,
     itf: Annotated[
-        Path | None, Option("--itf", metavar="FILE", help="Write the first counter-example for other tools.")
+        Path | None, Option("--itf", metavar="FILE", help="Write the first counterexample as ITF JSON.")
     ] = None,
 ) -> Status:
-    """Find the shortest run to a wrong state.
+    """Model-check a protocol.
 
-    All states within the bounds are visited. Upheld says that none of them is wrong.
+    Visits all states within the bounds, and prints a shortest counterexample if one violates an invariant.
     """
-    from ..checkers.exploration.check import SpecQuestion, check
+    from ..checkers.exploration.check import CheckOptions, check
     from ..specs.protocols import rules_of
 
     found = specification_of(protocol)
-    told = {**found.bounds, **bounds_of(bounds or [])}
-    question = SpecQuestion(
+    all_bounds = {**found.bounds, **bounds_of(bounds or [])}
+    options = CheckOptions(
         refinement=refinement,
         liveness=liveness,
-        lean=lean,
+        fingerprints=fingerprints,
         symmetric=symmetry,
         states_max=states,
         jobs=jobs,
         timeout_s=seconds(timeout, "--timeout"),
     )
     subject = " ".join(
-        [found.name, *([variant] if variant else []), *(f"{name}={bound}" for name, bound in told.items())]
+        [found.name, *([variant] if variant else []), *(f"{name}={bound}" for name, bound in all_bounds.items())]
     )
-    answers = []
-    with output.progress(f"exploring {subject}") as line, blamed(found.protocol):
+    results = []
+    with output.progress(f"exploring {subject}") as line, report_user_errors(found.protocol):
 
-        def hear(count: int, depth: int) -> None:
+        def on_progress(count: int, depth: int) -> None:
             line.told = f"exploring {subject}: {count:,} states in {depth:,} steps"
 
-        for answer in check(rules_of(found.built(variant, told)), question, hear):
-            answers.append(answer)
-            output.show(lambda answer=answer: _shown(subject, answer))  # type: ignore[misc]  # each its own
-    _write(itf, answers)
-    return _end(output, {"protocol": found.name, "variant": variant, "bounds": told}, answers)
+        for result in check(rules_of(found.built(variant, all_bounds)), options, on_progress):
+            results.append(result)
+            output.show(lambda result=result: _shown(subject, result))  # type: ignore[misc]  # binds the current result
+    _write(itf, results)
+    return _end(output, {"protocol": found.name, "variant": variant, "bounds": all_bounds}, results)
 
 
 def trace(
     output: Output,
     logs: Annotated[list[str], Argument(metavar="LOG...", help="JSON Lines, compressed or not; - for standard input.")],
     *,
-    map: Annotated[str, Option("--map", metavar="FILE", help="A Python file that exports MAP.")],
-    window: Annotated[
-        str | None, Option(metavar="T", help="How far the clocks of two logs may be apart, such as 5ms.")
-    ] = None,
-    changes: Annotated[
-        int, Option(min=0, metavar="N", help="Change them in N places, and say how much would be noticed.")
+    map: Annotated[
+        str, Option("--map", metavar="FILE", help="Trace mapping: a Python file or module that exports MAP.")
+    ],
+    window: Annotated[str | None, Option(metavar="T", help="Maximum clock skew between logs, such as 5ms.")] = None,
+    mutations: Annotated[
+        int,
+        Option("--mutations", "--changes", min=0, metavar="N", help="Mutate the log N times and count the detections."),
     ] = 0,
 ) -> Status:
-    """Say whether a log is a run of a protocol.
+    """Validate a trace against a protocol.
 
-    The map says what a line stands for, and what it shows. Several logs are those of one run, each from another program.
+    The trace mapping relates each log line to steps of the protocol. Several logs are treated as one run, each written
+    by a different program.
     """
     from ..checkers.traces.check import check
     from ..checkers.verdict import describe, word
     from ..reports.story import told
 
     found, window_ns = map_of(map), nanoseconds(window, "--window")
-    with output.progress(f"following {', '.join(logs)}"), blamed(type(found), always=True):
-        answer = check(
+    with output.progress(f"validating {', '.join(logs)}"), report_user_errors(type(found), always=True):
+        result = check(
             found,
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
-            changes=changes,
+            mutations=mutations,
             seed=output.seed or 0,
         )
-    output.show(lambda: told(", ".join(logs), describe(answer)))
-    output.emit_json({"logs": logs, **describe(answer)})
-    return status_of(word(answer))
+    output.show(lambda: told(", ".join(logs), describe(result)))
+    output.emit_json({"logs": logs, **describe(result)})
+    return status_of(word(result))
 
 
-def _shown(subject: str, answer: SpecAnswer) -> RenderableType:
+def _shown(subject: str, result: PropertyResult) -> RenderableType:
     from ..checkers.verdict import describe
     from ..reports.story import told
 
-    about = "" if answer.about == "invariants" else f": {answer.about}"
-    return told(subject + about, describe(answer.verdict))
+    about = "" if result.about == "invariants" else f": {result.about}"
+    return told(subject + about, describe(result.verdict))
 
 
-def _write(path: Path | None, answers: list[SpecAnswer]) -> None:
-    """Write the first counter-example, if somebody wants it and there is one."""
+def _write(path: Path | None, results: list[PropertyResult]) -> None:
+    """Write the first counterexample to `path`, if both exist."""
     import json
 
     from ..histories.sinks import write_pieces
 
-    run = next((answer.run for answer in answers if answer.run), None)
+    run = next((result.run for result in results if result.run), None)
     if path is not None and run is not None:
         write_pieces([json.dumps(run, ensure_ascii=False, indent=1).encode(), b"\n"], path)
 
 
-def _end(output: Output, about: dict[str, Any], answers: list[SpecAnswer]) -> Status:
+def _end(output: Output, about: dict[str, Any], results: list[PropertyResult]) -> Status:
     from ..checkers.verdict import describe, word, worst
 
-    words = [word(answer.verdict) for answer in answers]
-    verdicts = [{"about": answer.about, **describe(answer.verdict), "run": answer.run} for answer in answers]
+    words = [word(result.verdict) for result in results]
+    verdicts = [{"about": result.about, **describe(result.verdict), "run": result.run} for result in results]
     output.emit_json({**about, "verdict": worst(words), "verdicts": verdicts})
     return gravest(map(status_of, words))
 

@@ -1,4 +1,4 @@
-"""What a command means by the name of a specification or a map: one of ours, or what a module of the user's exports."""
+"""Loading of the protocols and trace mappings that are named on the command line."""
 
 from __future__ import annotations
 
@@ -16,16 +16,12 @@ if TYPE_CHECKING:
 
 
 def specification_of(name: str) -> Specification:
-    """The one of that name, or what a file or a module exports as `SPEC`.
-
-    Raises:
-        UsageError: there is none.
-    """
+    """Return the built-in specification `name`, or the `SPEC` of a file or module. Raise `UsageError` if there is none."""
     from ..harness.modules import is_module, origin_of_file
     from ..specs.protocols import Specification
-    from ..specs.protocols.registry import HOMES, specification
+    from ..specs.protocols.registry import PROTOCOL_MODULES, specification
 
-    if name in HOMES or not is_module(origin_of_file(name) or name):
+    if name in PROTOCOL_MODULES or not is_module(origin_of_file(name) or name):
         return specification(name)
     found = exported(name, "SPEC")
     if not isinstance(found, Specification):
@@ -36,62 +32,48 @@ def specification_of(name: str) -> Specification:
 
 
 def map_of(name: str) -> LogMap:
-    """What a file or a module exports as `MAP`.
+    """Return the `MAP` of a file or module. Raise `UsageError` if there is none, or if it is incomplete."""
+    from ..checkers.traces.mapping import missing_members
 
-    Raises:
-        UsageError: there is no such file, or it has none.
-    """
     found: LogMap = exported(name, "MAP")
-    missing = [each for each in ("protocol", "steps", "shown") if not hasattr(found, each)]
-    if missing:
-        raise UsageError(f"{name}: MAP has no {missing[0]!r}; it should be as upheld.checkers.traces.Map says")
+    if missing := missing_members(found):
+        raise UsageError(f"{name}: MAP has no {missing[0]!r}; see upheld.checkers.traces.TraceMapping")
     return found
 
 
 def exported(name: str, what: str) -> Any:
-    """What a file or a module exports under that name.
-
-    Raises:
-        UsageError: it cannot be imported, or exports nothing of that name.
-    """
+    """Import a file or module and return its attribute `what`. Raise `UsageError` if either step fails."""
     from ..harness.modules import import_origin, origin_of_file
 
     try:
         module = import_origin(origin_of_file(name) or name)
     except UpheldError as error:
         raise UsageError(f"{name}: {error}") from error
-    except Exception as error:  # whatever a module of somebody else raises
+    except Exception as error:  # a user's module may raise anything
         raise UsageError(f"{name}: cannot be imported: {type(error).__name__}: {error}") from error
     if not hasattr(module, what):
         raise UsageError(f"{name}: exports no {what}")
     return getattr(module, what)
 
 
-def bounds_of(told: Sequence[str]) -> Mapping[str, int]:
-    """Bounds such as `managers=7,terms=2`.
-
-    Raises:
-        UsageError: they are none.
-    """
+def bounds_of(texts: Sequence[str]) -> Mapping[str, int]:
+    """Parse bounds such as `managers=7,terms=2`, or raise `UsageError`."""
     found = {}
-    for each in (part for text in told for part in text.split(",")):
+    for each in (part for text in texts for part in text.split(",")):
         name, _, bound = each.partition("=")
         if not bound.strip().isdecimal():
-            raise UsageError(f"--bounds: {each!r} is no bound; say managers=7, and join several by commas")
+            raise UsageError(f"--bounds: {each!r} is not a bound; use NAME=N, such as managers=7,terms=2")
         found[name.strip()] = int(bound)
     return found
 
 
 @contextmanager
-def blamed(code: type[Any], *, always: bool = False) -> Iterator[None]:
-    """Says in a sentence where a class of the user's fails, and lets one of ours fail as it does.
+def report_user_errors(code: type[Any], *, always: bool = False) -> Iterator[None]:
+    """Convert an exception in a user's class to a `UsageError` with its location.
 
     Args:
-        code: the class.
-        always: whether one of ours is told so, too, since it reads what the user has.
-
-    Raises:
-        UsageError: it does.
+        code: The class of the protocol or mapping.
+        always: Convert exceptions in built-in classes too, because the user's input may have caused them.
     """
     try:
         yield
@@ -104,11 +86,11 @@ def blamed(code: type[Any], *, always: bool = False) -> Iterator[None]:
 
 
 def _place(code: type[Any], error: Exception) -> str:
-    """The line of the user's that raised it, or else the name of the class."""
+    """Return the location of the error in the class's file, or else the name of the class."""
     home = inspect.getsourcefile(code)
     frames = [frame for frame in extract_tb(error.__traceback__) if frame.filename == home]
     return f"{home}, line {frames[-1].lineno}, in {frames[-1].name}" if frames else code.__name__
 
 
 def _hint(error: Exception) -> str:
-    return "; states are made of tuples and frozen sets" if "unhashable" in str(error) else ""
+    return "; build states from tuples and frozensets" if "unhashable" in str(error) else ""

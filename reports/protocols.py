@@ -1,4 +1,4 @@
-"""Protocols that are specified: all of them in rows, and one with what it says and how its states hang together."""
+"""Terminal output for protocol specifications: the list of protocols, and the description of one."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ import networkx as nx
 from rich.console import RenderableType
 from rich.text import Text
 
-from ..checkers.exploration import explore, graph_of
+from ..checkers.exploration import build_graph, explore
 from ..specs.protocols import Rules, Specification
 from .rows import Rows
 from .words import counted, indented, plain
 
 DRAWN_MAX: Final = 40
-"""A graph of more states is no picture."""
+"""The most states that are drawn."""
 
 
 def protocol_row(specification: Specification) -> dict[str, Any]:
-    """What there is to say about one in a line."""
+    """Return the JSON summary of a protocol."""
     return {
         "protocol": specification.name,
         "bounds": dict(specification.bounds),
@@ -31,30 +31,30 @@ def protocol_row(specification: Specification) -> dict[str, Any]:
 
 
 def protocol_table(rows: Iterable[Mapping[str, Any]]) -> RenderableType:
-    """The same for a reader's eyes, on one screen: bounds and sources are left to `upheld spec show`."""
+    """Return a table that fits one screen. `upheld spec show` has the bounds and sources."""
     cells = [(row["protocol"], ", ".join(row["variants"]), row["what"].partition(" (")[0]) for row in rows]
-    return Rows(("protocol", "broken variants", "what"), cells)
+    return Rows(("protocol", "mutants", "description"), cells)
 
 
-def bounded(bounds: Mapping[str, int]) -> str:
-    """Bounds, as the command line takes them."""
+def format_bounds(bounds: Mapping[str, int]) -> str:
+    """Format bounds in the syntax of `--bounds`."""
     return ",".join(f"{name}={bound}" for name, bound in bounds.items())
 
 
 def sentence(documented: Any) -> str:
-    """What something says of itself first."""
+    """Return the first line of an object's docstring."""
     return (inspect.getdoc(documented) or "").partition("\n")[0]
 
 
 @dataclass(frozen=True)
-class Described:
-    """What a protocol says.
+class ProtocolDescription:
+    """The description of a protocol for `upheld spec show`.
 
     Attributes:
-        specification: all that there is to say of it.
-        bounds: how far its states are drawn.
-        rules: within these bounds.
-        states: as `drawn` draws them.
+        specification: The protocol's specification.
+        bounds: The bounds in effect.
+        rules: The rules for these bounds.
+        states: The lines of the state graph, from `draw_states`.
     """
 
     specification: Specification
@@ -62,8 +62,7 @@ class Described:
     rules: Rules
     states: Sequence[str]
 
-    def told(self) -> dict[str, Any]:
-        """All of it, as JSON has it."""
+    def to_json(self) -> dict[str, Any]:
         rules = self.rules
         return {
             **protocol_row(self.specification),
@@ -76,16 +75,15 @@ class Described:
         }
 
     def __rich_console__(self, *_: Any) -> Iterator[RenderableType]:
-        """What rich prints."""
-        told = self.told()
-        yield Text(f"{told['protocol']}  {bounded(told['bounds'])}", style="bold")
-        if told["what"]:
-            yield indented([told["what"]])
+        fields = self.to_json()
+        yield Text(f"{fields['protocol']}  {format_bounds(fields['bounds'])}", style="bold")
+        if fields["what"]:
+            yield indented([fields["what"]])
         for heading, rows in (
-            ("What can happen", [(each["action"] + _fairly(each["fair"]), each["what"]) for each in told["actions"]]),
-            ("What must always be true", [(each["invariant"], each["what"]) for each in told["invariants"]]),
-            ("What must come true", [(each["goal"], each["what"]) for each in told["goals"]]),
-            ("Broken on purpose", [(name, sentence(each)) for name, each in self.specification.broken.items()]),
+            ("Actions", [(each["action"] + _fairly(each["fair"]), each["what"]) for each in fields["actions"]]),
+            ("Invariants", [(each["invariant"], each["what"]) for each in fields["invariants"]]),
+            ("Liveness properties", [(each["goal"], each["what"]) for each in fields["goals"]]),
+            ("Mutants", [(name, sentence(each)) for name, each in self.specification.broken.items()]),
         ):
             if rows:
                 yield Text(f"\n{heading}", style="bold")
@@ -94,12 +92,12 @@ class Described:
         yield from (Text(f"    {plain(line)}", no_wrap=True, overflow="ellipsis") for line in self.states)
 
 
-def drawn(rules: Rules) -> list[str]:
-    """Each state by the first step that led to it, below the one where that was taken; many are only counted."""
+def draw_states(rules: Rules) -> list[str]:
+    """Draw the state graph as a tree of first discoveries, unless it has more than `DRAWN_MAX` states."""
     explored = explore(rules, states_max=DRAWN_MAX)
     if explored.cut_short:
-        return [f"There are more than {DRAWN_MAX}: too many to draw. Lower --bounds may have fewer."]
-    head = f"{counted(explored.states, 'state')}; each is drawn below the one from which it was found first."
+        return [f"There are more than {DRAWN_MAX} states, too many to draw. Try lower --bounds."]
+    head = f"{counted(explored.states, 'state')}; each is drawn below the state from which it was first reached."
     return [head, *nx.generate_network_text(_graph(rules), sources=[0])]
 
 
@@ -108,12 +106,12 @@ def _fairly(fairness: str) -> str:
 
 
 def _graph(rules: Rules) -> nx.DiGraph[int]:
-    found = graph_of(rules)
-    drawn: nx.DiGraph[int] = nx.DiGraph()
-    drawn.add_node(0, label="0")
+    found = build_graph(rules)
+    graph: nx.DiGraph[int] = nx.DiGraph()
+    graph.add_node(0, label="0")
     for state in range(len(found.states)):
         for after, step in found.next_to(state):
-            if after not in drawn:
-                drawn.add_node(after, label=f"{after} {found.steps[step]}")
-            drawn.add_edge(state, after)
-    return drawn
+            if after not in graph:
+                graph.add_node(after, label=f"{after} {found.steps[step]}")
+            graph.add_edge(state, after)
+    return graph

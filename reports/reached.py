@@ -1,4 +1,4 @@
-"""How much of a specification the runs of a system came through."""
+"""Terminal output for the specification coverage of a system's runs."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ if TYPE_CHECKING:
 
 
 def states_told(states: StatesReached) -> RenderableType:
-    """How many states were reached, and the way to the nearest that was not."""
-    told = [
-        f"the runs came through {counted(states.reached, 'kind')} of state",
-        f"among them are {states.near_reached:,} of the {states.near:,} that are nearest to the first state",
+    """Render the number of states reached, and the steps to the nearest unreached state."""
+    lines = [
+        f"the runs reached {counted(states.reached, 'kind')} of state",
+        f"they include {states.near_reached:,} of the {states.near:,} nearest to the initial state",
     ]
     if states.nearest:
-        told.append(f"the nearest that they never did comes after {', '.join(states.nearest)}")
-    return Group(Text(), Text(f"states of the specification {states.protocol}", style="bold"), indented(told))
+        lines.append(f"the nearest unreached state follows {', '.join(states.nearest)}")
+    return Group(Text(), Text(f"states of the specification {states.protocol}", style="bold"), indented(lines))

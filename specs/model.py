@@ -31,19 +31,9 @@ import msgspec
 from ..histories.event import MISSING, Missing, Process
 from ..histories.history import History
 from ..histories.values import Value
-from .renamed import member_name
+from .renamed import MODEL_OLD_NAMES, member_name
 
 S = TypeVar("S", bound=Hashable)
-
-OLD_NAMES: Final[Mapping[str, str]] = {
-    "state_after": "leaves",
-    "states_before": "meets",
-    "as_deque": "as_row",
-    "for_history": "knowing",
-    "with_initial": "starting",
-    "validate": "examine",
-}
-"""The former name of each renamed optional member. Both names work."""
 
 
 class Call(msgspec.Struct, frozen=True, gc=False):
@@ -98,7 +88,7 @@ class Touch(msgspec.Struct, frozen=True, gc=False):
     missed: Value | Missing = MISSING
 
 
-NEVER_SO: Final = Touch(found=None, missed=None)
+IMPOSSIBLE_TOUCH: Final = Touch(found=None, missed=None)
 """An unsatisfiable `Touch`, for a result that is impossible in every state."""
 
 
@@ -316,7 +306,7 @@ def is_shipped(model: Model[Any]) -> bool:
     return type(model).__module__.startswith(f"{__package__}.objects")
 
 
-_BOTH_NAMES: Final = {name: pair for pair in OLD_NAMES.items() for name in pair}
+_BOTH_NAMES: Final = {name: pair for pair in MODEL_OLD_NAMES.items() for name in pair}
 
 
 def _defined_name(model: Model[Any], name: str) -> str:

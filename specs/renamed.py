@@ -3,6 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any, Final
+
+MODEL_OLD_NAMES: Final[Mapping[str, str]] = {
+    "state_after": "leaves",
+    "states_before": "meets",
+    "as_deque": "as_row",
+    "for_history": "knowing",
+    "with_initial": "starting",
+    "validate": "examine",
+}
+"""The former name of each renamed member of a model."""
+
+MAPPING_OLD_NAMES: Final[Mapping[str, str]] = {
+    "expected_fields": "shown",
+    "unlogged_steps": "silent",
+    "independent": "apart",
+    "for_events": "knowing",
+}
+"""The former name of each renamed member of a trace mapping."""
 
 
 def member_name(instance: object, new: str, old: str) -> str:
@@ -20,15 +39,26 @@ def member_name(instance: object, new: str, old: str) -> str:
     return old if hasattr(instance, old) else new  # a proxy may provide the member through `__getattr__`
 
 
-def add_aliases(cls: type, old_names: Mapping[str, str]) -> None:
-    """Give each renamed member that `cls` itself defines its other name too, so that an override applies under both.
-
-    Args:
-        cls: A newly created class.
-        old_names: The old name of each member, by new name.
-    """
+def _add_aliases(cls: type, old_names: Mapping[str, str]) -> None:
+    """Give each renamed member that `cls` itself defines its other name too, so that an override applies under both."""
     defined = vars(cls)
     for new, old in old_names.items():
         for name, alias in ((new, old), (old, new)):
             if name in defined and alias not in defined:
                 setattr(cls, alias, defined[name])
+
+
+class AliasedModel:
+    """A base for built-in models that provides renamed members under both names, even if a subclass overrides only one."""
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        _add_aliases(cls, MODEL_OLD_NAMES)
+
+
+class AliasedMapping:
+    """A base for built-in trace mappings that provides renamed members under both names."""
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        _add_aliases(cls, MAPPING_OLD_NAMES)

@@ -1,9 +1,30 @@
-"""All states of a protocol: do they keep its invariants, does what must come true come true, and does it refine a simpler one?"""
+"""An explicit-state model checker for protocols: invariants, liveness properties and refinement."""
 
-from .explore import Explored, explore
-from .graph import graph_of
-from .judge import judged, judged_goal
-from .liveness import miss
-from .refinement import watched
+from .explore import ExplorationResult, explore
+from .graph import build_graph
+from .liveness import find_lasso
+from .refinement import with_refinement_check
+from .verdicts import invariant_verdict, liveness_verdict
 
-__all__ = ["Explored", "explore", "graph_of", "judged", "judged_goal", "miss", "watched"]
+Explored = ExplorationResult
+graph_of = build_graph
+judged = invariant_verdict
+judged_goal = liveness_verdict
+miss = find_lasso
+watched = with_refinement_check
+
+__all__ = [
+    "ExplorationResult",
+    "Explored",
+    "build_graph",
+    "explore",
+    "find_lasso",
+    "graph_of",
+    "invariant_verdict",
+    "judged",
+    "judged_goal",
+    "liveness_verdict",
+    "miss",
+    "watched",
+    "with_refinement_check",
+]

@@ -1,15 +1,15 @@
-"""What a step changed, said in a few words for each part of the state."""
+"""A short textual diff between two states of a protocol."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
 
-from ...specs.protocols.values import fields_of, in_order, told
+from ...specs.protocols.values import fields_of, format_value, in_order
 
 
 def changes(before: Any, after: Any, where: str = "") -> Iterator[str]:
-    """`managers[0] working → prepared`, `messages + Prepared(0)`: nothing where both are the same."""
+    """Yield one line per difference, such as `managers[0] working → prepared` or `messages + Prepared(0)`."""
     if before == after:
         return
     old, new = fields_of(before), fields_of(after)
@@ -19,12 +19,12 @@ def changes(before: Any, after: Any, where: str = "") -> Iterator[str]:
         return
     match before, after:
         case frozenset(), frozenset():
-            yield from (f"{where} - {told(each)}".lstrip() for each in in_order(before - after))
-            yield from (f"{where} + {told(each)}".lstrip() for each in in_order(after - before))
+            yield from (f"{where} - {format_value(each)}".lstrip() for each in in_order(before - after))
+            yield from (f"{where} + {format_value(each)}".lstrip() for each in in_order(after - before))
         case tuple(), tuple() if len(before) == len(after):
             for index, (one, other) in enumerate(zip(before, after, strict=True)):
                 yield from changes(one, other, f"{where}[{index}]")
         case tuple(), tuple() if before == after[: len(before)]:
-            yield from (f"{where} + {told(each)}".lstrip() for each in after[len(before) :])
+            yield from (f"{where} + {format_value(each)}".lstrip() for each in after[len(before) :])
         case _:
-            yield f"{where} {told(before)} → {told(after)}".lstrip()
+            yield f"{where} {format_value(before)} → {format_value(after)}".lstrip()

@@ -1,4 +1,4 @@
-"""All that can be asked of a protocol, each question with its verdict."""
+"""Model checking of a protocol's invariants, refinement and liveness properties, with one verdict for each."""
 
 from __future__ import annotations
 
@@ -9,27 +9,27 @@ from typing import Any
 from ...specs.protocols.rules import Goal, Rules
 from ..time_limit import TimeUp, time_limit
 from ..verdict import Undecided, Upheld, Verdict
-from .explore import Explored, Heard, explore
-from .graph import graph_of
-from .itf import itf
-from .judge import CHECKER, judged, judged_goal
-from .liveness import miss
-from .refinement import watched
+from .explore import ExplorationResult, ProgressCallback, explore
+from .graph import build_graph
+from .itf import to_itf
+from .liveness import find_lasso
+from .refinement import with_refinement_check
+from .verdicts import CHECKER, invariant_verdict, liveness_verdict
 
 
 @dataclass(frozen=True, kw_only=True)
-class SpecQuestion:
-    """What is asked, and how long an answer may take.
+class CheckOptions:
+    """The properties to check, and the limits of each check.
 
     Attributes:
-        refinement: whether it does nothing that its abstraction could not do.
-        liveness: whether what must come true does.
-        lean, symmetric, states_max, timeout_s, jobs: as `explore` takes them.
+        refinement: Whether to check that the protocol refines its abstraction.
+        liveness: Whether to check the liveness properties.
+        fingerprints, symmetric, states_max, timeout_s, jobs: See `explore`.
     """
 
     refinement: bool = False
     liveness: bool = False
-    lean: bool = False
+    fingerprints: bool = False
     symmetric: bool = False
     states_max: int | None = None
     timeout_s: float | None = None
@@ -37,13 +37,13 @@ class SpecQuestion:
 
 
 @dataclass(frozen=True, kw_only=True)
-class SpecAnswer:
-    """What came of one question.
+class PropertyResult:
+    """The result of checking one property.
 
     Attributes:
-        about: `invariants`, `refinement`, or the name of a goal.
-        verdict: the answer.
-        run: a counter-example in the Informal Trace Format, where there is one.
+        about: `invariants`, `refinement`, or the name of a liveness property.
+        verdict: The verdict.
+        run: A counterexample in the Informal Trace Format, or None.
     """
 
     about: str
@@ -51,39 +51,41 @@ class SpecAnswer:
     run: dict[str, Any] | None = None
 
 
-def check(rules: Rules, question: SpecQuestion, heard: Heard | None = None) -> Iterator[SpecAnswer]:
-    """The answers, each as soon as it is there. What must come true is looked at only where the invariants hold."""
-    first = _explored("invariants", rules, question, heard)
+def check(rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None = None) -> Iterator[PropertyResult]:
+    """Yield each result as soon as it is known. Liveness is checked only if the invariants hold."""
+    first = _check_invariants("invariants", rules, options, on_progress)
     yield first
-    if question.refinement:
-        yield _explored("refinement", watched(rules), question, heard)
-    for goal in rules.goals if question.liveness else ():
-        yield _come_true(goal, rules, question, is_possible=isinstance(first.verdict, Upheld))
+    if options.refinement:
+        yield _check_invariants("refinement", with_refinement_check(rules), options, on_progress)
+    for goal in rules.goals if options.liveness else ():
+        yield _check_liveness(goal, rules, options, is_safe=isinstance(first.verdict, Upheld))
 
 
-def _explored(about: str, rules: Rules, question: SpecQuestion, heard: Heard | None) -> SpecAnswer:
-    explored: Explored = explore(
+def _check_invariants(
+    about: str, rules: Rules, options: CheckOptions, on_progress: ProgressCallback | None
+) -> PropertyResult:
+    explored: ExplorationResult = explore(
         rules,
-        lean=question.lean,
-        symmetric=question.symmetric,
-        states_max=question.states_max,
-        timeout_s=question.timeout_s,
-        heard=heard,
-        jobs=question.jobs,
+        fingerprints=options.fingerprints,
+        symmetric=options.symmetric,
+        states_max=options.states_max,
+        timeout_s=options.timeout_s,
+        on_progress=on_progress,
+        jobs=options.jobs,
     )
-    run = itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
-    return SpecAnswer(about=about, verdict=judged(rules, explored), run=run)
+    run = to_itf(explored.run, about=f"{explored.broken} does not hold") if explored.run else None
+    return PropertyResult(about=about, verdict=invariant_verdict(rules, explored), run=run)
 
 
-def _come_true(goal: Goal, rules: Rules, question: SpecQuestion, *, is_possible: bool) -> SpecAnswer:
-    if not is_possible:
-        return SpecAnswer(about=goal.name, verdict=Undecided("the invariants are not upheld", checker=CHECKER))
+def _check_liveness(goal: Goal, rules: Rules, options: CheckOptions, *, is_safe: bool) -> PropertyResult:
+    if not is_safe:
+        return PropertyResult(about=goal.name, verdict=Undecided("the invariants are not upheld", checker=CHECKER))
     try:
-        with time_limit(question.timeout_s):
-            graph = graph_of(rules)
-            lasso = miss(rules, graph, goal)
+        with time_limit(options.timeout_s):
+            graph = build_graph(rules)
+            lasso = find_lasso(rules, graph, goal)
     except TimeUp:
-        reason = f"{question.timeout_s:g} s were too short for all fair runs"
-        return SpecAnswer(about=goal.name, verdict=Undecided(reason, checker=CHECKER))
-    run = itf(lasso.run, about=f"{goal.name} never comes", back_to=lasso.back_to) if lasso else None
-    return SpecAnswer(about=goal.name, verdict=judged_goal(goal, lasso, len(graph.states)), run=run)
+        reason = f"the liveness check timed out after {options.timeout_s:g} s"
+        return PropertyResult(about=goal.name, verdict=Undecided(reason, checker=CHECKER))
+    run = to_itf(lasso.run, about=f"{goal.name} never holds", back_to=lasso.back_to) if lasso else None
+    return PropertyResult(about=goal.name, verdict=liveness_verdict(goal, lasso, len(graph.states)), run=run)

@@ -1,6 +1,10 @@
-"""The strongly connected components of a part of a graph (Tarjan, Depth-First Search and Linear Graph Algorithms, 1972).
+"""Tarjan's algorithm for strongly connected components.
 
-Without recursion, since a protocol has runs that are longer than Python's stack.
+Source: Tarjan, "Depth-First Search and Linear Graph Algorithms" (1972).
+
+The implementation is iterative, because a protocol's runs can be longer than Python's stack.
+
+Cost: linear in the states and edges, after sorting the states.
 """
 
 from __future__ import annotations
@@ -11,7 +15,7 @@ from .graph import Graph
 
 
 def components(graph: Graph, part: Collection[int]) -> Iterator[list[int]]:
-    """Those of the states in `part`, with the edges between them; a state that cannot come back to itself is one alone."""
+    """Yield the components of the subgraph induced by `part`. A state that is on no cycle is a component by itself."""
     inside = set(part)
     search = _Search(graph, inside)
     for state in sorted(inside):
@@ -23,9 +27,9 @@ class _Search:
     """A depth-first search.
 
     Attributes:
-        found: when each state was found.
-        low: the earliest state that each can come back to, as far as is known.
-        waiting: the states whose component is not complete.
+        found: The discovery index of each state.
+        low: The low-link of each state on the stack.
+        waiting: The stack of states whose component is incomplete.
     """
 
     def __init__(self, graph: Graph, inside: set[int]) -> None:
@@ -35,7 +39,7 @@ class _Search:
         self.waiting: list[int] = []
 
     def begin(self, first: int) -> Iterator[list[int]]:
-        """The components that can be reached from a state, and were not told yet."""
+        """Yield the new components that are reachable from `first`."""
         path = [(first, self._enter(first))]
         while path:
             state, others = path[-1]
@@ -58,7 +62,7 @@ class _Search:
         return (other for other, _ in self.graph.next_to(state) if other in self.inside)
 
     def _leave(self, root: int) -> list[int]:
-        """The component that was entered at `root`; nothing comes back to it any more."""
+        """Pop and return the component whose root is `root`."""
         component = [self.waiting.pop()]
         while component[-1] != root:
             component.append(self.waiting.pop())

@@ -1,7 +1,9 @@
-"""Visits all states of a protocol, breadth first, so that the first state that is wrong ends one of the shortest runs.
+"""Explicit-state model checking by breadth-first search, which finds a shortest counterexample.
 
-Several processes share each level. Each looks for the steps that lead to something new, which are few, and the first one takes these
-again in order. So the counts and the run are those of one process.
+Several processes can share a level. Each worker finds the few steps that lead to new states, and the parent replays
+them in order. The counts and the counterexample are therefore the same as with one process.
+
+Cost: time linear in the reachable transitions, and memory linear in the reachable states.
 """
 
 from __future__ import annotations
@@ -10,40 +12,41 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final, TypeAlias
 
+from ...aliases import renamed_parameters
 from ...histories.errors import UsageError
 from ...specs.protocols.rules import Rules
 from ..time_limit import TimeUp, time_limit
-from .fingerprint import fingerprint, is_told_apart
+from .fingerprint import check_fingerprintable, fingerprint
 from .forks import forked
-from .run import Behaviour, replayed
+from .run import Behavior, reconstruct_run
 
-Heard: TypeAlias = Callable[[int, int], None]
-"""Is told now and then how many states were found, and in how many steps."""
+ProgressCallback: TypeAlias = Callable[[int, int], None]
+"""A callback that periodically receives the number of states found and the current depth."""
 
 Key: TypeAlias = Callable[[Any], Any]
 
-TOLD_EVERY: Final = 4096
-"""So many states are gone on from without a word."""
+PROGRESS_INTERVAL: Final = 4096
+"""The number of states expanded between two progress reports."""
 
 SHARE_MIN: Final = 512
-"""For fewer states no process is started."""
+"""The fewest states for which a worker process is started."""
 
-_Scouted: TypeAlias = tuple[list[tuple[int, int, int]], list[int]]
-"""The steps to new states, each as the numbers of a state, an action and a choice; and how many steps each action took."""
+_WorkerResult: TypeAlias = tuple[list[tuple[int, int, int]], list[int]]
+"""A worker's result: the steps to new states as (state, action, choice) indices, and the step count of each action."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class Explored:
-    """What came of it.
+class ExplorationResult:
+    """The result of `explore`.
 
     Attributes:
-        states: how many different ones were found within the bounds.
-        generated: how many steps led to them, and beyond the bounds; the first state counts as one.
-        depth: how many states the longest of the shortest runs has.
-        fired: how many steps each action took.
-        broken: the invariant that does not hold; "" where all do.
-        run: a shortest one to a state where it does not.
-        cut_short: why there may be more states; "" where these are all.
+        states: The number of distinct states found within the bounds.
+        generated: The number of steps taken, including those that leave the bounds, plus one for the initial state.
+        depth: The number of states in the longest of the shortest runs.
+        fired: The number of steps taken, by action.
+        broken: The name of the violated invariant, or "" if there is none.
+        run: A shortest counterexample, or None.
+        cut_short: The reason why the search stopped early, or "" if it did not.
     """
 
     states: int
@@ -51,130 +54,138 @@ class Explored:
     depth: int
     fired: Mapping[str, int]
     broken: str = ""
-    run: Behaviour | None = None
+    run: Behavior | None = None
     cut_short: str = ""
 
     @property
     def never_fired(self) -> list[str]:
-        """The actions that were possible in no state."""
+        """The actions that were never enabled."""
         return [name for name, steps in self.fired.items() if not steps]
 
 
+@renamed_parameters(lean="fingerprints", heard="on_progress")
 def explore(
     rules: Rules,
     *,
-    lean: bool = False,
+    fingerprints: bool = False,
     symmetric: bool = False,
     states_max: int | None = None,
     timeout_s: float | None = None,
-    heard: Heard | None = None,
+    on_progress: ProgressCallback | None = None,
     jobs: int = 1,
-) -> Explored:
-    """Visit all states within the bounds, until one breaks an invariant.
+) -> ExplorationResult:
+    """Visit every state within the bounds, stopping at the first that violates an invariant.
 
     Args:
-        rules: of the protocol.
-        lean: keep 64 bits of each state instead of the state.
-        symmetric: take states for one that differ in the names of equals alone.
-        states_max: give up after so many.
-        timeout_s: give up after so long.
-        heard: is told of progress.
-        jobs: how many processes work.
+        rules: The protocol, from `rules_of`.
+        fingerprints: Store 64-bit fingerprints instead of states.
+        symmetric: Apply symmetry reduction, using the protocol's `unnamed` method.
+        states_max: Stop after this many states.
+        timeout_s: Stop after this many seconds.
+        on_progress: A progress callback, called with the number of states and the depth.
+        jobs: The number of processes.
+
+    Returns:
+        The statistics of the search, and a counterexample if it found one.
 
     Raises:
-        UsageError: the protocol does not say which states are alike, or its states cannot be kept in 64 bits.
+        UsageError: The protocol does not support symmetry reduction, or its states cannot be fingerprinted.
     """
-    checks = [*rules.invariants.values(), *([is_told_apart] if lean else [])]
+    checks = [*rules.invariants.values(), *([check_fingerprintable] if fingerprints else [])]
     explorer = _Explorer(
-        rules, _key(rules, lean=lean, symmetric=symmetric), checks, states_max, heard or _unheard, jobs
+        rules,
+        _key(rules, fingerprints=fingerprints, symmetric=symmetric),
+        checks,
+        states_max,
+        on_progress or _ignore_progress,
+        jobs,
     )
     return explorer.explore(timeout_s)
 
 
-def _key(rules: Rules, *, lean: bool, symmetric: bool) -> Key | None:
-    """What states are told apart by; None: by themselves."""
+def _key(rules: Rules, *, fingerprints: bool, symmetric: bool) -> Key | None:
+    """Return the function that identifies a state, or None to use the state itself."""
     if not symmetric:
-        return fingerprint if lean else None
+        return fingerprint if fingerprints else None
     unnamed = rules.unnamed
     if unnamed is None:
-        raise UsageError("the protocol does not say which states differ in names alone: it has no method 'unnamed'")
-    return (lambda state: fingerprint(unnamed(state))) if lean else unnamed
+        raise UsageError("symmetry reduction needs a method 'unnamed', which the protocol does not have")
+    return (lambda state: fingerprint(unnamed(state))) if fingerprints else unnamed
 
 
-def _unheard(_states: int, _depth: int) -> None:
+def _ignore_progress(_states: int, _depth: int) -> None:
     pass
 
 
-class _Broken(Exception):
-    """An invariant does not hold in a state that was found: the state before, and that one, by their keys."""
+class _Violation(Exception):
+    """A state violates an invariant. The arguments are the keys of its predecessor and of the state."""
 
 
-class _Full(Exception):
-    """There are more states than somebody wants to wait for."""
+class _StateLimit(Exception):
+    """The search reached `states_max`."""
 
 
 @dataclass
 class _Explorer:
-    """The search.
+    """The state of a breadth-first search.
 
     Attributes:
-        key: what states are told apart by; None: by themselves.
-        checks: what each state is asked.
-        seen: for each state, by its key, the key of the one from which it was found.
-        fired: how many steps each action took.
-        depth: how many levels there are so far.
+        key: The function that identifies a state, or None to use the state itself.
+        checks: The predicates that every state must satisfy.
+        seen: The key of each state's predecessor, by key.
+        fired: The number of steps taken by each action.
+        depth: The number of levels so far.
     """
 
     rules: Rules
     key: Key | None
     checks: Sequence[Callable[[Any], bool]]
     states_max: int | None
-    heard: Heard
+    on_progress: ProgressCallback
     jobs: int
     seen: dict[Any, Any] = field(default_factory=dict)
     fired: list[int] = field(default_factory=list)
     depth: int = 1
 
-    def explore(self, timeout_s: float | None) -> Explored:
-        """Level by level, until nothing is new or something is wrong."""
+    def explore(self, timeout_s: float | None) -> ExplorationResult:
         self.seen = {self._key_of(self.rules.initial): None}
         self.fired = [0] * len(self.rules.actions)
         try:
             with time_limit(timeout_s):
                 self._visit_all()
-        except _Broken as found:
+        except _Violation as found:
             return self._refuted(*found.args)
-        except _Full:
-            return self._told(cut_short=f"there are more than {self.states_max:,} states")
+        except _StateLimit:
+            return self._result(cut_short=f"there are more than {self.states_max:,} states")
         except TimeUp:
-            return self._told(cut_short=f"{timeout_s:g} s were too short for all states")
-        return self._told()
+            return self._result(cut_short=f"model checking timed out after {timeout_s:g} s")
+        return self._result()
 
     def _visit_all(self) -> None:
         level = [self.rules.initial]
         if not all(holds(level[0]) for holds in self.checks):
-            raise _Broken(None, self._key_of(level[0]))
+            raise _Violation(None, self._key_of(level[0]))
         while level:
-            level = self._shared(level)
+            level = self._expand_level(level)
             self.depth += bool(level)
 
-    def _shared(self, level: list[Any]) -> list[Any]:
-        """The next level. A share in which the search may end is gone through here, so that it ends where it would alone."""
+    def _expand_level(self, level: list[Any]) -> list[Any]:
+        """Return the next level. The parent redoes a share in which the search may end, so that it ends at the same state."""
         jobs = min(self.jobs, len(level) // SHARE_MIN)
         if jobs < 2:
             return list(self._next_level(level))
         own, *shares = (level[len(level) * job // jobs : len(level) * (job + 1) // jobs] for job in range(jobs))
-        with forked(self._scouted, shares) as answers:
+        with forked(self._expand_share, shares) as results:
             found = list(self._next_level(own))
-            for share, scouted in zip(shares, answers, strict=True):
+            for share, scouted in zip(shares, results, strict=True):
                 if scouted is None or self._is_full(len(scouted[0])):
                     found += self._next_level(share)
                 else:
-                    found += self._taken_again(share, scouted)
+                    found += self._replay_share(share, scouted)
         return found
 
-    def _scouted(self, share: list[Any]) -> _Scouted | None:
-        """What another process finds from these states; None: an invariant fails."""
+    def _expand_share(self, share: list[Any]) -> _WorkerResult | None:
+        """Expand a share in a worker. Return None if an invariant is violated."""
         rules, seen, key, new = self.rules, self.seen, self.key, set[Any]()
         steps, fired = [], [0] * len(self.fired)
         for number, state in enumerate(share):
@@ -191,8 +202,8 @@ class _Explorer:
                     steps.append((number, action, choices.index(chosen)))
         return steps, fired
 
-    def _taken_again(self, share: list[Any], scouted: _Scouted) -> Iterator[Any]:
-        """The states that its steps lead to, but for those that an earlier share has led to."""
+    def _replay_share(self, share: list[Any], scouted: _WorkerResult) -> Iterator[Any]:
+        """Replay a worker's steps, and yield the states that no earlier share has reached."""
         steps, fired = scouted
         self.fired = [own + more for own, more in zip(self.fired, fired, strict=True)]
         seen, key, actions = self.seen, self.key, self.rules.actions
@@ -209,14 +220,14 @@ class _Explorer:
         return self.states_max is not None and len(self.seen) + more > self.states_max
 
     def _next_level(self, level: list[Any]) -> Iterator[Any]:
-        """The states that one step leads to, and that are new."""
+        """Yield the new successors of the states in `level`."""
         seen, key, fired, checks = self.seen, self.key, self.fired, self.checks
         successors, within = self.rules.successors, self.rules.within
         for number, state in enumerate(level):
-            if not number % TOLD_EVERY:
-                self.heard(len(seen), self.depth)
+            if not number % PROGRESS_INTERVAL:
+                self.on_progress(len(seen), self.depth)
             if self.states_max is not None and len(seen) > self.states_max:
-                raise _Full
+                raise _StateLimit
             known = state if key is None else key(state)
             for action, _, after in successors(state):
                 fired[action] += 1
@@ -225,7 +236,7 @@ class _Explorer:
                     continue
                 for holds in checks:
                     if not holds(after):
-                        raise _Broken(known, found)
+                        raise _Violation(known, found)
                 if within is None or within(after):
                     seen[found] = known
                     yield after
@@ -233,18 +244,18 @@ class _Explorer:
     def _key_of(self, state: Any) -> Any:
         return state if self.key is None else self.key(state)
 
-    def _refuted(self, before: Any, last: Any) -> Explored:
-        """What was found, with the run that ends with these two states."""
+    def _refuted(self, before: Any, last: Any) -> ExplorationResult:
+        """Return the result for a counterexample that ends with the states whose keys are `before` and `last`."""
         keys = [last]
         while before is not None:
             keys.append(before)
             before = self.seen[before]
-        run = replayed(self.rules, reversed(keys), self._key_of)
+        run = reconstruct_run(self.rules, reversed(keys), self._key_of)
         broken = next(name for name, holds in self.rules.invariants.items() if not holds(run.states[-1]))
-        return self._told(broken=broken, run=run)
+        return self._result(broken=broken, run=run)
 
-    def _told(self, **about: Any) -> Explored:
-        return Explored(
+    def _result(self, **about: Any) -> ExplorationResult:
+        return ExplorationResult(
             states=len(self.seen),
             generated=1 + sum(self.fired),
             depth=self.depth,

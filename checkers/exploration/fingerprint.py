@@ -1,6 +1,6 @@
-"""64 bits of a state, for those who want to keep no more of it.
+"""64-bit state fingerprints, which save memory during model checking.
 
-Some two of n states share them with a chance of n² / 2⁶⁵: one in 37 million for a million states.
+The probability of a collision among n states is n² / 2⁶⁵: one in 37 million for a million states.
 """
 
 from __future__ import annotations
@@ -18,19 +18,15 @@ fingerprint: Final = hash
 MINUS_ONE: Final = msgspec.msgpack.encode(-1)
 
 
-def is_told_apart(state: Any) -> bool:
-    """True, since a state that may have the fingerprint of another one is refused.
-
-    Raises:
-        UsageError: -1 is in it, which Python hashes like -2.
-    """
+def check_fingerprintable(state: Any) -> bool:
+    """Return True, or raise `UsageError` if the state contains -1, which Python hashes like -2."""
     if MINUS_ONE in _packed(state) and any(part == -1 for part in _parts(state)):
-        raise UsageError("fingerprints cannot tell -1 from -2: let the protocol say None, or explore it without --lean")
+        raise UsageError("fingerprints cannot distinguish -1 from -2; use None in the protocol, or omit --fingerprints")
     return True
 
 
 def _packed(state: Any) -> bytes:
-    """The state as bytes, which are quick to look through; whatever cannot be packed is looked through in any case."""
+    """Serialize the state for a fast scan. If that fails, return bytes that force the slow scan."""
     try:
         return msgspec.msgpack.encode(state)
     except TypeError:

@@ -1,4 +1,4 @@
-"""Work for copies of this process. A copy has all that is known so far, so no state and no protocol has to be sent to it."""
+"""Parallel work in forked processes, which inherit the protocol and the visited states without serialization."""
 
 from __future__ import annotations
 
@@ -19,22 +19,22 @@ R = TypeVar("R")
 
 @contextmanager
 def forked(work: Callable[[S], R], shares: Sequence[S]) -> Iterator[Iterator[R | None]]:
-    """What comes of each share, in their order; None where the work raised, or its process died. No copy outlives the block.
+    """Provide the result for each share in order, or None if its worker raised or died. Workers end with the block.
 
     Raises:
-        UsageError: this system cannot copy a process, or not so often.
+        UsageError: The system cannot fork, or cannot start that many processes.
     """
     if "fork" not in multiprocessing.get_all_start_methods():
-        raise UsageError("--jobs needs a system that can fork, such as Linux or macOS; explore without it")
+        raise UsageError("--jobs needs a system that can fork, such as Linux or macOS; omit it")
     context = multiprocessing.get_context("fork")
 
-    def answer(share: S, reader: Connection, writer: Connection) -> None:
-        gc.disable()  # it would touch, and so copy, all memory
+    def run_worker(share: S, reader: Connection, writer: Connection) -> None:
+        gc.disable()  # a collection would touch, and therefore copy, all memory
         reader.close()
-        with suppress(BaseException):  # whoever asked does this share again, and meets the same
+        with suppress(BaseException):  # the parent redoes this share and gets the same error
             writer.send(work(share))
 
-    def answered(reader: Connection) -> R | None:
+    def receive(reader: Connection) -> R | None:
         try:
             found: R = reader.recv()
         except (EOFError, OSError):
@@ -48,12 +48,10 @@ def forked(work: Callable[[S], R], shares: Sequence[S]) -> Iterator[Iterator[R |
                 reader, writer = context.Pipe(duplex=False)
                 readers.append(stack.enter_context(reader))
                 with writer:
-                    process = context.Process(target=answer, args=(share, reader, writer), daemon=True)
+                    process = context.Process(target=run_worker, args=(share, reader, writer), daemon=True)
                     process.start()
             except OSError as error:
-                raise UsageError(
-                    f"--jobs: no more processes can be started ({error.strerror}); ask for fewer"
-                ) from error
+                raise UsageError(f"--jobs: cannot start more processes ({error.strerror}); use fewer") from error
             stack.callback(process.join)
             stack.callback(process.kill)
-        yield map(answered, readers)
+        yield map(receive, readers)

@@ -1,4 +1,4 @@
-"""All states of a protocol as a graph of numbers, which takes little room."""
+"""The state graph of a protocol, stored compactly as integer arrays."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from typing import Any, Final
 from ...specs.protocols.rules import Rules, SpecStep
 
 BEYOND: Final = -1
-"""In the place of a state beyond the bounds."""
+"""The target of an edge that leaves the bounds."""
 
 
 @dataclass
 class Graph:
-    """States and the steps between them. A step that changes nothing is none.
+    """A state graph in compressed sparse row form, without stuttering steps.
 
     Attributes:
-        states: in the order in which they were found, the first one first.
-        begins: where the edges of each state begin; those of the last one end with the last.
-        targets: for each edge, the number of the state that it leads to, or BEYOND.
-        labels: for each edge, the number of its step.
-        steps: by number.
+        states: The states in discovery order, starting with the initial state.
+        begins: The index of each state's first edge, followed by the number of edges.
+        targets: The index of each edge's target state, or BEYOND.
+        labels: The index of each edge's step.
+        steps: The distinct steps.
     """
 
     states: list[Any] = field(default_factory=list)
@@ -32,25 +32,24 @@ class Graph:
     steps: list[SpecStep] = field(default_factory=list)
 
     def edges(self, state: int) -> range:
-        """The edges of a state."""
         return range(self.begins[state], self.begins[state + 1])
 
     def next_to(self, state: int) -> Iterator[tuple[int, int]]:
-        """For each edge of a state: where it leads within the bounds, and the number of its step."""
+        """Yield the target and label of each edge from `state` that stays within the bounds."""
         for edge in self.edges(state):
             if self.targets[edge] != BEYOND:
                 yield self.targets[edge], self.labels[edge]
 
     def possible(self, state: int) -> set[int]:
-        """The numbers of the steps that would change this state, also those that lead beyond the bounds."""
+        """Return the labels of the steps enabled in `state`, including those that leave the bounds."""
         return set(self.labels[self.begins[state] : self.begins[state + 1]])
 
 
-def graph_of(rules: Rules) -> Graph:
-    """All states within the bounds, found breadth first."""
+def build_graph(rules: Rules) -> Graph:
+    """Return the graph of all states within the bounds, built by breadth-first search."""
     graph = Graph(states=[rules.initial])
     numbers, labels = {rules.initial: 0}, dict[Any, int]()
-    for state in graph.states:  # it grows meanwhile
+    for state in graph.states:  # the list grows during iteration
         for action, chosen, after in rules.successors(state):
             if after == state:
                 continue

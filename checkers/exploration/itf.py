@@ -1,23 +1,23 @@
-"""Runs as JSON that other tools for specifications read: the Informal Trace Format of Apalache (its ADR 15)."""
+"""Export of runs in the Informal Trace Format (Apalache's ADR 15), which other specification tools read."""
 
 from __future__ import annotations
 
 from typing import Any, Final
 
 from ...specs.protocols.values import fields_of, in_order
-from .run import Behaviour
+from .run import Behavior
 
-EXACT: Final = 2**53
-"""Whole numbers from here on are not exact in every JSON."""
+EXACT_INTEGER_LIMIT: Final = 2**53
+"""The smallest integer magnitude that some JSON parsers cannot represent exactly."""
 
 
-def itf(run: Behaviour, *, about: str, back_to: int | None = None) -> dict[str, Any]:
-    """The run, with the step that led to each state in its `#meta`.
+def to_itf(run: Behavior, *, about: str, back_to: int | None = None) -> dict[str, Any]:
+    """Convert a run to ITF. The `#meta` of each state has the step that led to it.
 
     Args:
-        run: what happened.
-        about: what it is an example of.
-        back_to: the state from which the rest is repeated for ever, counted from 0; None: it ends.
+        run: The run.
+        about: A description of what the run demonstrates.
+        back_to: The index of the state at which a lasso's cycle starts, or None for a finite run.
     """
     steps = [{}, *({"action": step.action, "chosen": list(map(_value, step.chosen))} for step in run.steps)]
     states = [
@@ -30,7 +30,7 @@ def itf(run: Behaviour, *, about: str, back_to: int | None = None) -> dict[str, 
 
 
 def _variables(state: Any) -> dict[str, Any]:
-    """The fields of a state; one that has none is called `state`."""
+    """Return the fields of a state. A state that is not a record becomes one variable, `state`."""
     record = fields_of(state)
     return {"state": _value(state)} if record is None else {name: _value(each) for name, each in record.items()}
 
@@ -44,7 +44,7 @@ def _value(value: Any) -> Any:
         case bool() | str():
             return value
         case int():
-            return value if abs(value) < EXACT else {"#bigint": str(value)}
+            return value if abs(value) < EXACT_INTEGER_LIMIT else {"#bigint": str(value)}
         case frozenset():
             return {"#set": [_value(each) for each in in_order(value)]}
         case tuple():

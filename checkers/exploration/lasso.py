@@ -1,4 +1,4 @@
-"""An endless run: steps, and then a circle that is gone round for ever. A circle without a step stands still for ever."""
+"""Lassos: infinite runs that consist of a prefix and a cycle. An empty cycle means that the run stutters forever."""
 
 from __future__ import annotations
 
@@ -7,29 +7,29 @@ from dataclasses import dataclass
 from typing import Any
 
 from ...specs.protocols.rules import Goal, Rules, SpecStep
-from .run import Behaviour, is_a_run
+from .run import Behavior, is_a_run
 
 
 @dataclass(frozen=True)
 class Lasso:
-    """A run whose last state is the one at `back_to`, counted from 0, from which it goes on for ever in the same way."""
+    """A run whose last state equals the state at index `back_to`, from which it repeats forever."""
 
-    run: Behaviour
+    run: Behavior
     back_to: int
 
     @property
-    def circle(self) -> tuple[Any, ...]:
-        """The states that come again and again."""
+    def cycle(self) -> tuple[Any, ...]:
+        """The states that recur forever."""
         return self.run.states[self.back_to :]
 
     @property
-    def done_for_ever(self) -> set[SpecStep]:
-        """The steps that are taken again and again."""
+    def recurring_steps(self) -> set[SpecStep]:
+        """The steps that recur forever."""
         return set(self.run.steps[self.back_to :])
 
 
-def misses(rules: Rules, lasso: Lasso, goal: Goal) -> bool:
-    """Whether this is a fair run in which the goal is due and never comes: looked up in the protocol, step by step."""
+def is_counterexample(rules: Rules, lasso: Lasso, goal: Goal) -> bool:
+    """Verify against the protocol, step by step, that `lasso` is a fair run that violates `goal`."""
     states = lasso.run.states
     last = max((number for number, state in enumerate(states) if goal.holds(state)), default=-1)
     is_due = last < lasso.back_to and any(goal.after(state) for state in states[last + 1 :])
@@ -37,10 +37,10 @@ def misses(rules: Rules, lasso: Lasso, goal: Goal) -> bool:
 
 
 def is_fair(rules: Rules, lasso: Lasso) -> bool:
-    """Whether every fair action is done for ever that is possible for ever (weak), or again and again (strong)."""
-    possible = [{step for step, after in rules.steps(state) if after != state} for state in lasso.circle]
+    """Return whether the cycle takes every fair step that is enabled continuously (weak) or repeatedly (strong)."""
+    possible = [{step for step, after in rules.steps(state) if after != state} for state in lasso.cycle]
     return all(
-        step in lasso.done_for_ever
+        step in lasso.recurring_steps
         for action in rules.actions
         if action.fairness
         for step in _together(all if action.fairness == "weak" else any, possible)
@@ -49,5 +49,5 @@ def is_fair(rules: Rules, lasso: Lasso) -> bool:
 
 
 def _together(quantifier: Callable[[Iterable[bool]], bool], possible: list[set[SpecStep]]) -> set[SpecStep]:
-    """The steps that are possible in all of the states, or in any."""
+    """Return the steps that are enabled in all, or in any, of the states."""
     return {step for step in set().union(*possible) if quantifier(step in here for here in possible)}

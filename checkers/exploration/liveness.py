@@ -1,9 +1,13 @@
-"""Does what must come true come true? It does unless a fair run goes on for ever without it.
+"""Liveness checking under weak and strong fairness, by a search for fair cycles.
 
-Such a run stays, in the end, within one strongly connected component of the states in which the goal does not hold. A component
-has a fair run if each step that is weakly fair is taken in it or impossible somewhere in it, and each step that is strongly
-fair is taken in it or impossible everywhere; where a strongly fair one is possible and never taken, a run must keep out of the
-states that allow it, and what remains is looked at in the same way (Emerson and Lei, Modalities for Model Checking, 1987).
+Source: Emerson and Lei, "Modalities for Model Checking" (1987).
+
+A run that violates a liveness property eventually stays within one strongly connected component of the states in which
+the goal is false. A component has a fair run if each weakly fair step is taken in it or disabled somewhere in it, and
+each strongly fair step is taken in it or disabled everywhere. If a strongly fair step is enabled but never taken, the
+states that enable it are removed and the remainder is examined again.
+
+Precondition: the whole state graph fits in memory.
 """
 
 from __future__ import annotations
@@ -17,35 +21,33 @@ from ...specs.protocols.rules import Goal, Rules
 from .components import components
 from .graph import Graph
 from .lasso import Lasso
-from .run import Behaviour
+from .run import Behavior
 
-_Ways: TypeAlias = dict[int, tuple[int, int] | None]
+_Parents: TypeAlias = dict[int, tuple[int, int] | None]
 
 
-def miss(rules: Rules, graph: Graph, goal: Goal) -> Lasso | None:
-    """A fair run in which the goal is due and never comes; None: there is none within the bounds."""
+def find_lasso(rules: Rules, graph: Graph, goal: Goal) -> Lasso | None:
+    """Return a fair run that violates the liveness property `goal`, or None if there is none within the bounds."""
     return _Search(rules, graph, goal).lasso()
 
 
 @dataclass(frozen=True)
 class _Path:
-    """Numbers of states, and of the steps between them."""
+    """A path in the graph, as state indices and step labels."""
 
     states: tuple[int, ...]
     labels: tuple[int, ...] = ()
 
     @property
     def end(self) -> int:
-        """Its last state."""
         return self.states[-1]
 
     def __add__(self, other: _Path) -> _Path:
-        """This path, and another one from where it ends."""
         return _Path(self.states + other.states[1:], self.labels + other.labels)
 
 
 class _Search:
-    """What is looked for in one graph for one goal."""
+    """The search for a counterexample to one liveness property."""
 
     def __init__(self, rules: Rules, graph: Graph, goal: Goal) -> None:
         fairness = {action.name: action.fairness for action in rules.actions}
@@ -54,23 +56,22 @@ class _Search:
         self.strong = {label for label, step in enumerate(graph.steps) if fairness[step.action] == "strong"}
 
     def lasso(self) -> Lasso | None:
-        """The run that never comes to the goal."""
         states = self.graph.states
         missing = {number for number, state in enumerate(states) if not self.goal.holds(state)}
         due = [number for number in sorted(missing) if self.goal.after(states[number])]
-        home = {state: inside for inside in self._fair(self._ways(due, missing, _never)) for state in inside}
+        home = {state: inside for inside in self._fair(self._search(due, missing, _never)) for state in inside}
         if not home:
             return None
-        late = self._way(due, missing, home.__contains__)
-        path = self._way([0], range(len(states)), late.states[0].__eq__) + late
-        return Lasso(self._run(path + self._circle(path.end, home[path.end])), back_to=len(path.labels))
+        late = self._shortest_path(due, missing, home.__contains__)
+        path = self._shortest_path([0], range(len(states)), late.states[0].__eq__) + late
+        return Lasso(self._run(path + self._cycle(path.end, home[path.end])), back_to=len(path.labels))
 
-    def _run(self, path: _Path) -> Behaviour:
+    def _run(self, path: _Path) -> Behavior:
         steps, states = self.graph.steps, self.graph.states
-        return Behaviour(tuple(states[each] for each in path.states), tuple(steps[each] for each in path.labels))
+        return Behavior(tuple(states[each] for each in path.states), tuple(steps[each] for each in path.labels))
 
     def _fair(self, part: Collection[int]) -> Iterator[set[int]]:
-        """Sets of states, each connected with each, in which a run can be fair for ever."""
+        """Yield the strongly connected sets of states that contain a fair cycle."""
         parts = [part]
         while parts:
             for component in components(self.graph, parts.pop()):
@@ -84,15 +85,15 @@ class _Search:
                 else:
                     parts.append([state for state in component if refused.isdisjoint(self.graph.possible(state))])
 
-    def _circle(self, begin: int, inside: set[int]) -> _Path:
-        """A way from a state back to it that is fair when it is gone round for ever."""
+    def _cycle(self, begin: int, inside: set[int]) -> _Path:
+        """Return a fair cycle through `begin`."""
         path = _Path((begin,))
         for label in sorted(self.weak | self.strong):
-            path += self._lacking(path, label, inside)
-        return path + self._way([path.end], inside, begin.__eq__)
+            path += self._fair_extension(path, label, inside)
+        return path + self._shortest_path([path.end], inside, begin.__eq__)
 
-    def _lacking(self, path: _Path, label: int, inside: set[int]) -> _Path:
-        """What a path needs besides to be fair to a step: to take it, or, if it is weakly fair, to come where it is impossible."""
+    def _fair_extension(self, path: _Path, label: int, inside: set[int]) -> _Path:
+        """Return the extension that makes `path` fair to a step: take it or, for weak fairness, reach a state that disables it."""
 
         def is_impossible(state: int) -> bool:
             return label in self.weak and label not in self.graph.possible(state)
@@ -104,33 +105,33 @@ class _Search:
         if label in path.labels or any(map(is_impossible, path.states)):
             return nothing
         if not any(is_impossible(state) or taken(state) is not None for state in inside):
-            return nothing  # it is strongly fair, and possible nowhere
-        way = self._way([path.end], inside, lambda state: is_impossible(state) or taken(state) is not None)
+            return nothing  # the step is strongly fair and never enabled
+        way = self._shortest_path([path.end], inside, lambda state: is_impossible(state) or taken(state) is not None)
         after = taken(way.end)
         return way if is_impossible(way.end) or after is None else way + _Path((way.end, after), (label,))
 
-    def _way(self, begins: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Path:
-        """A shortest way within a part, from one of these states to the nearest that is an end."""
-        ways = self._ways(begins, part, is_end)
-        states, labels = [next(reversed(ways))], list[int]()
-        while (way := ways[states[-1]]) is not None:
+    def _shortest_path(self, begins: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Path:
+        """Return a shortest path within `part` from one of `begins` to a state that satisfies `is_end`."""
+        parents = self._search(begins, part, is_end)
+        states, labels = [next(reversed(parents))], list[int]()
+        while (way := parents[states[-1]]) is not None:
             states.append(way[0])
             labels.append(way[1])
         return _Path(tuple(reversed(states)), tuple(reversed(labels)))
 
-    def _ways(self, begins: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Ways:
-        """For each state of a part that can be reached there, the state and the step before it; the last one is the first end."""
-        ways: _Ways = dict.fromkeys(begins)
-        reached = list(ways)
-        for state in reached:  # it grows meanwhile
+    def _search(self, begins: Iterable[int], part: Container[int], is_end: Callable[[int], bool]) -> _Parents:
+        """Search breadth first, and return each state's predecessor and step. If an end is found, it is the last key."""
+        parents: _Parents = dict.fromkeys(begins)
+        reached = list(parents)
+        for state in reached:  # the list grows during iteration
             if is_end(state):
-                ways[state] = ways.pop(state)
-                return ways
+                parents[state] = parents.pop(state)
+                return parents
             for after, label in self.graph.next_to(state):
-                if after in part and after not in ways:
-                    ways[after] = (state, label)
+                if after in part and after not in parents:
+                    parents[after] = (state, label)
                     reached.append(after)
-        return ways
+        return parents
 
 
 def _never(_state: int) -> bool:

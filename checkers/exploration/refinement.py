@@ -1,4 +1,4 @@
-"""Does one protocol do nothing that a simpler one could not do? Every step must be a step of the other, or change nothing there."""
+"""Refinement checking: every step of a protocol must map to a step of its abstraction, or to a stuttering step."""
 
 from __future__ import annotations
 
@@ -11,26 +11,28 @@ from ...specs.protocols.protocol import Immutable
 from ...specs.protocols.rules import Action, Rules
 
 REFINES: Final = "refines"
-"""The invariant of what `watched` answers."""
+"""The name of the invariant that expresses refinement."""
 
 
 class Foreign(Immutable):
-    """What a step came to that the simpler protocol does not have: its state before, or None at the start, and after."""
+    """The error state after a step that the abstraction lacks, with the abstract states before (None initially) and after."""
 
     before: Any
     after: Any
 
 
-def watched(rules: Rules) -> Rules:
-    """The same protocol, where a step that its abstraction does not have leads to a Foreign state; the only invariant is that none does.
+def with_refinement_check(rules: Rules) -> Rules:
+    """Return rules whose only invariant is that the protocol refines its abstraction.
+
+    A step that the abstraction does not allow leads to a `Foreign` state, which violates the invariant.
 
     Raises:
-        UsageError: the protocol names no abstraction, or does not say which state of it belongs to a state.
+        UsageError: The protocol has no `abstraction` or no `view`.
     """
     abstraction = rules.abstraction
     if abstraction is None or rules.view is None:
-        raise UsageError("the protocol does not say what it refines: it needs 'abstraction' and a method 'view'")
-    view = lru_cache(maxsize=1 << 12)(rules.view)  # a state is looked at for each step from it, and to it
+        raise UsageError("to check refinement, the protocol needs an 'abstraction' and a method 'view'")
+    view = lru_cache(maxsize=1 << 12)(rules.view)  # each state is viewed once per incoming and outgoing step
 
     @cache
     def allowed(state: Any) -> frozenset[Any]:
@@ -55,5 +57,5 @@ def watched(rules: Rules) -> Rules:
 
 
 def _is_known(state: Any) -> bool:
-    """Every step is one of the abstraction, or changes nothing there."""
+    """Every step is a step of the abstraction, or leaves its state unchanged."""
     return not isinstance(state, Foreign)

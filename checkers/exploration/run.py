@@ -1,4 +1,4 @@
-"""One run of a protocol: steps from its first state, each of which can be taken again."""
+"""Finite runs (behaviors) of a protocol."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from ...specs.protocols.rules import Rules, SpecStep
 
 
 @dataclass(frozen=True)
-class Behaviour:
-    """States, and the steps between them: there is one step fewer than states."""
+class Behavior:
+    """A sequence of n states, and the n - 1 steps between them."""
 
     states: tuple[Any, ...]
     steps: tuple[SpecStep, ...]
 
 
-def replayed(rules: Rules, keys: Iterable[Any], key: Callable[[Any], Any]) -> Behaviour:
-    """The run through states with these keys, of which the first is that of the first state.
+def reconstruct_run(rules: Rules, keys: Iterable[Any], key: Callable[[Any], Any]) -> Behavior:
+    """Reconstruct the run through the states with these keys, starting at the initial state.
 
-    Where several steps lead on, it is the one that comes first in the protocol.
+    If several steps lead to the next state, the one defined first in the protocol is used.
     """
     _, *wanted = keys
     states, steps = [rules.initial], []
@@ -28,12 +28,12 @@ def replayed(rules: Rules, keys: Iterable[Any], key: Callable[[Any], Any]) -> Be
         step, after = next((step, after) for step, after in rules.steps(states[-1]) if key(after) == each)
         steps.append(step)
         states.append(after)
-    return Behaviour(tuple(states), tuple(steps))
+    return Behavior(tuple(states), tuple(steps))
 
 
-def is_a_run(rules: Rules, run: Behaviour) -> bool:
-    """Whether every step is possible, and leads to where the run says: looked up in the protocol, one by one."""
+def is_a_run(rules: Rules, run: Behavior) -> bool:
+    """Verify against the protocol that every step of `run` is enabled and leads to the next state."""
     actions = {action.name: action.rule for action in rules.actions}
-    ways: Sequence[tuple[Any, SpecStep, Any]] = list(zip(run.states, run.steps, run.states[1:], strict=False))
+    transitions: Sequence[tuple[Any, SpecStep, Any]] = list(zip(run.states, run.steps, run.states[1:], strict=False))
     is_whole = len(run.states) == len(run.steps) + 1 and run.states[0] == rules.initial
-    return is_whole and all(actions[step.action](before, *step.chosen) == after for before, step, after in ways)
+    return is_whole and all(actions[step.action](before, *step.chosen) == after for before, step, after in transitions)

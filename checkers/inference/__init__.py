@@ -1,5 +1,5 @@
-"""What a history is about, and the history in the form in which it can be judged."""
+"""Model inference: determine what a history is about, and normalize it for the checkers."""
 
-from .recognise import Recognised, recognise
+from .interpretation import Recognised, recognise
 
 __all__ = ["Recognised", "recognise"]

@@ -1,4 +1,4 @@
-"""Counters in the words of their clients: `incr`, `value`, `get_and_increment`."""
+"""Inference of counters from action names such as `incr`, `value` and `get_and_increment`."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from ...histories.history import History
 from ...histories.values import Map, Value
 from ...specs.objects.counter import Counter
 from ...specs.objects.spoken_counter import SpokenCounter, Word
-from .answers import says_done
-from .grammar import KEY, VALUE, field, inside
+from .grammar import KEY, VALUE, field, payload
 from .names import plain_name
+from .results import is_acknowledgement
 from .revision import Revision, Unclear
 from .shapes import NOTHING, Shapes
 from .workloads import KnownWorkload
@@ -27,59 +27,63 @@ DOWN: Final = frozenset(
 )
 
 _OF_OTHERS: Final = frozenset({"add", "read", "get", "load", "fetch"})
-"""Words that are used of sets and registers, too."""
+"""Action names that sets and registers also use."""
 
 _NAME: Final = (*KEY, "counter", "name", "id", "account")
 _BY: Final = (*VALUE, "by", "n", "count")
 
 
-def counters(history: History, told: Counter | None = None) -> tuple[History, KnownWorkload] | None:
-    """The history with keys and amounts where the checkers expect them, and who judges it; None where it is of something else.
+def infer_counter(history: History, declared: Counter | None = None) -> tuple[History, KnownWorkload] | None:
+    """Return the normalized history and its workload, or None if the history is not about counters.
 
     Args:
-        history: what clients saw.
-        told: the counter that it is about, where somebody says so.
+        history: The recorded history.
+        declared: The counter model that the user or the header selected, if any.
 
     Raises:
-        Unclear: nobody can tell what an answer means.
+        Unclear: A result is ambiguous.
     """
-    words = words_of(Shapes(history), is_told=told is not None)
+    words = words_of(Shapes(history), is_declared=declared is not None)
     if words is None:
         return None
     revision = Revision(history)
     if not _take_keys(revision, words):
         return None
-    words = {action: _answering(revision, action, word) for action, word in words.items()}
-    understood, note = revision.history(), "taken for a counter: its clients count, and read a number"
-    looks = [action for action, word in words.items() if not word.sign]
-    model = SpokenCounter(words, MISSING if told is None or not told.initial() else told.initial())
-    if told is not None or len(looks) > 1 or any(word.sign and word.answers != "nothing" for word in words.values()):
-        return understood, KnownWorkload("counter", note, model=model)
-    from ..invariants import Counter as Sums  # noqa: PLC0415  # slow to import, and most histories need none
+    words = {action: _refine_by_results(revision, action, word) for action, word in words.items()}
+    normalized, note = revision.history(), "treated as a counter: clients increment and read a number"
+    reads = [action for action, word in words.items() if not word.sign]
+    model = SpokenCounter(words, MISSING if declared is None or not declared.initial() else declared.initial())
+    if (
+        declared is not None
+        or len(reads) > 1
+        or any(word.sign and word.answers != "nothing" for word in words.values())
+    ):
+        return normalized, KnownWorkload("counter", note, model=model)
+    from ..invariants import Counter as Sums  # noqa: PLC0415  # noqa: PLC0415  # slow to import, and rarely needed
 
     ups, downs = (tuple(action for action, word in words.items() if word.sign == sign) for sign in (1, -1))
-    return understood, KnownWorkload(
-        "counter", note, model=model, checker=Sums(adds=ups, subtracts=downs, read=(*looks, "read")[0])
+    return normalized, KnownWorkload(
+        "counter", note, model=model, checker=Sums(adds=ups, subtracts=downs, read=(*reads, "read")[0])
     )
 
 
-def words_of(shapes: Shapes, *, is_told: bool) -> Mapping[str, Word] | None:
-    """What each action does to a counter; None where one does something else, or all may be done to other objects, too."""
+def words_of(shapes: Shapes, *, is_declared: bool) -> Mapping[str, Word] | None:
+    """Return the meaning of each action, or None if one is not a counter action or none is specific to counters."""
     names = {action: plain_name(action) for action in sorted(shapes.actions)}
     words = {action: _word(name) for action, name in names.items()}
-    looks = [action for action, word in words.items() if word is not None and not word.sign]
+    reads = [action for action, word in words.items() if word is not None and not word.sign]
     plain = {*names.values()}
-    if plain <= {"add", "read"} or (len(looks) == len(words) and not is_told):
+    if plain <= {"add", "read"} or (len(reads) == len(words) and not is_declared):
         return None
-    shown = shapes.results(*looks)
-    if not shown <= NOTHING | {int} or (plain <= _OF_OTHERS and int not in shown and not is_told):
+    shown = shapes.results(*reads)
+    if not shown <= NOTHING | {int} or (plain <= _OF_OTHERS and int not in shown and not is_declared):
         return None
     found = {action: word for action, word in words.items() if word is not None}
     return found if len(found) == len(words) else None
 
 
 def _word(name: str) -> Word | None:
-    """`get-and-increment` answers with the sum before, `increment-and-get` with that after, `increment` with nothing."""
+    """Parse an action name: `get-and-increment` returns the old sum, `increment-and-get` the new, `increment` nothing."""
     first, _, second = (
         name.replace("fetch-add", "fetch-and-add").replace("fetch-sub", "fetch-and-sub").partition("-and-")
     )
@@ -95,23 +99,25 @@ def _sign(name: str) -> int:
 
 
 def _take_keys(revision: Revision, words: Mapping[str, Word]) -> bool:
-    """Take names of counters out of arguments; False where an argument is neither such a name nor an amount."""
+    """Move counter names from arguments to keys. Return False if an argument is neither a name nor an amount."""
     for action, word in words.items():
-        mine = revision.does(action)
-        parts = {code: _parts(told, word) for code, told in revision.different(revision.argument[mine])}
+        selected = revision.does(action)
+        parts = {code: _parts(recorded, word) for code, recorded in revision.distinct(revision.argument[selected])}
         known = {code: part for code, part in parts.items() if part is not None}
         if len(known) < len(parts):
             return False
         asked, keys = revision.argument, {code: key for code, (key, _) in known.items() if key is not None}
-        revision.key = revision.replaced(revision.key, mine, asked, keys)
-        revision.argument = revision.replaced(asked, mine, asked, {code: amount for code, (_, amount) in known.items()})
+        revision.key = revision.replaced(revision.key, selected, asked, keys)
+        revision.argument = revision.replaced(
+            asked, selected, asked, {code: amount for code, (_, amount) in known.items()}
+        )
         revision.has_keys |= bool(keys)
     return True
 
 
-def _parts(told: Value, word: Word) -> tuple[Value, Value] | None:
-    """The name of a counter, and by how much it changes; null for what is not told."""
-    match told:
+def _parts(recorded: Value, word: Word) -> tuple[Value, Value] | None:
+    """Split an argument into the counter's name and the amount. Either may be None."""
+    match recorded:
         case None | () | "":
             return None, None
         case str(key) | (str(key),):
@@ -121,35 +127,37 @@ def _parts(told: Value, word: Word) -> tuple[Value, Value] | None:
         case int(amount) | (int(amount),) if word.sign and not isinstance(amount, bool):
             return None, amount
         case Map():
-            return _named_parts(told)
+            return _named_parts(recorded)
     return None
 
 
-def _named_parts(told: Map) -> tuple[Value, Value] | None:
-    fields = inside(told)
+def _named_parts(recorded: Map) -> tuple[Value, Value] | None:
+    fields = payload(recorded)
     key, by = field(fields, _NAME), field(fields, _BY)
     if len(fields) > (not isinstance(key, Missing)) + (not isinstance(by, Missing)):
         return None
     return None if isinstance(key, Missing) else key, None if isinstance(by, Missing) else by
 
 
-def _answering(revision: Revision, action: str, word: Word) -> Word:
-    """The word, with what its answers tell: numbers are sums, unless they only say that it worked."""
+def _refine_by_results(revision: Revision, action: str, word: Word) -> Word:
+    """Refine the meaning of an update by its results: numbers are sums, unless they only report success."""
     if not word.sign or word.answers != "nothing":
         return word
-    mine = revision.does(action) & revision.says(revision.result) & (revision.told != revision.asked)
-    told = [value for _, value in revision.different(revision.result[mine])]
-    if False in [value for value in told if isinstance(value, bool)]:
-        example = revision.example(mine)
-        raise Unclear(f"{example} says no, and is ok: did it take effect? If not, record it as a fail")
-    if told and all(type(value) is int for value in told) and (told != [1] or mine.sum() > 1):
-        if told == [1]:
+    selected = (
+        revision.does(action) & revision.has_value(revision.result) & (revision.raw_result != revision.raw_argument)
+    )
+    recorded = [value for _, value in revision.distinct(revision.result[selected])]
+    if False in [value for value in recorded if isinstance(value, bool)]:
+        example = revision.example(selected)
+        raise Unclear(f"{example} is ok but returned false; if it did not take effect, record it as a fail")
+    if recorded and all(type(value) is int for value in recorded) and (recorded != [1] or selected.sum() > 1):
+        if recorded == [1]:
             raise Unclear(
-                f"{revision.example(mine)} was answered more than once. If 1 is the sum, call it {action}_and_get; "
-                "if it says that one was changed, leave it out"
+                f"{revision.example(selected)} occurs more than once. If 1 is the sum, name the action {action}_and_get; "
+                "if it counts changed rows, omit it"
             )
-        return word._replace(answers="before" if 0 in told else "after")
-    if not all(type(value) is int or says_done(value) for value in told):
-        raise Unclear(f"is {revision.example(mine)} the sum? Record it as a number")
+        return word._replace(answers="before" if 0 in recorded else "after")
+    if not all(type(value) is int or is_acknowledgement(value) for value in recorded):
+        raise Unclear(f"the result of {revision.example(selected)} is unclear; if it is the sum, record it as a number")
     revision.result = np.where(revision.does(action), np.int32(ABSENT), revision.result)
     return word

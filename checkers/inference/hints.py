@@ -1,6 +1,6 @@
-"""Why nobody understands a history, and what it may be about all the same.
+"""Hints for histories that cannot be interpreted, or that were probably recorded incorrectly.
 
-A client that turns numbers into text makes every read look wrong: such values differ only in how they are written.
+For example, a client that converts numbers to strings makes every read look wrong.
 """
 
 from __future__ import annotations
@@ -15,34 +15,33 @@ import numpy as np
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import Map, Value, to_json
-from .grammar import ASKS, GIVES, SETS, SWAPS
+from .grammar import KEY_ONLY_ACTIONS, SETS, SWAPS, VALUE_ACTIONS
 from .shapes import NOTHING, Shapes
 
-_LOOKED_AT: Final = 1000
-"""How many values that were read are looked at for an example."""
+_EXAMINED_READS_MAX: Final = 1000
+"""The number of read values that are searched for an example."""
 
 _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d{0,17})", re.ASCII)
 
 
 def text_and_numbers(shapes: Shapes) -> tuple[str, ...]:
-    """A note where something is read as text that was written as a number, or the other way round."""
-    wrote, read = shapes.arguments(*GIVES, *SWAPS), shapes.results(*ASKS)
+    """Return a note if a value was written as a number and read as a string, or vice versa."""
+    wrote, read = shapes.arguments(*VALUE_ACTIONS, *SWAPS), shapes.results(*KEY_ONLY_ACTIONS)
     if not ((int in wrote and str in read) or (str in wrote and int in read) or tuple in wrote | read):
         return ()
-    given = {*_plain(shapes.given(*GIVES, *SWAPS))}
-    for shown in islice(_plain(shapes.shown(*ASKS)), _LOOKED_AT):
+    given = {*_plain(shapes.given(*VALUE_ACTIONS, *SWAPS))}
+    for shown in islice(_plain(shapes.shown(*KEY_ONLY_ACTIONS)), _EXAMINED_READS_MAX):
         if shown not in given and (other := _written_otherwise(shown)) in given:
             kinds = ("text", "a number") if isinstance(shown, str) else ("a number", "text")
             note = (
                 f"{to_json(shown)} was read, which is {kinds[0]}, and {to_json(other)} was written, which is {kinds[1]}: "
-                "these are two values. If it was a client that made one of the other, mend the record"
+                "these are different values. If a client converted one to the other, fix the recording"
             )
             return (note,)
     return ()
 
 
 def _plain(values: Sequence[Value]) -> Iterator[int | str]:
-    """The numbers and texts among these values, and in arrays of them."""
     for value in values:
         for part in value if isinstance(value, tuple) else (value,):
             if type(part) is int or type(part) is str:
@@ -55,7 +54,7 @@ def _written_otherwise(value: int | str) -> int | str | None:
     return str(value)
 
 
-# --- what goes in and what comes out has to be of one kind: where numbers are written and objects read, part of them was meant
+# --- type mismatches: if numbers are written and objects are read, only a part of each object is the value
 
 _IN: Final = frozenset({"write", "put", "enqueue", "push"})
 _OUT: Final = frozenset({"read", "get", "dequeue", "pop"})
@@ -63,11 +62,8 @@ _KINDS: Final[Mapping[type, str]] = {tuple: "an array", Map: "an object"}
 _PLAIN: Final = "a plain value"
 
 
-def of_another_kind(shapes: Shapes) -> str:
-    """The question what was read, where it cannot be anything that was written; "" where it can.
-
-    A read that shows all of what was written or added, side by side, is asked about each of these.
-    """
+def find_type_mismatch(shapes: Shapes) -> str:
+    """Describe a read whose type matches no written value, or return "". Reads of a set are compared by element."""
     if shapes.actions <= SETS | {"read"}:
         return _elements(shapes)
     wrote, read = shapes.arguments(*_IN) - NOTHING, shapes.results(*_OUT) - NOTHING
@@ -83,13 +79,12 @@ def of_another_kind(shapes: Shapes) -> str:
 
 
 def _kinds_of_starts(initial: Value | Missing) -> set[str]:
-    """What there may have been at first, in one cell or in several."""
+    """Return the kinds of the initial values, which may be given per key."""
     starts = [initial, *(initial.values() if isinstance(initial, Map) else ())]
     return {_kind(type(each)) for each in starts if not isinstance(each, Missing)}
 
 
 def _elements(shapes: Shapes) -> str:
-    """The same for what a set shows."""
     given = shapes.arguments(*SETS) - NOTHING
     shown = next((each for each in shapes.shown("read") if isinstance(each, tuple) and each), ())
     kinds = {_kind(each) for each in given}
@@ -103,31 +98,30 @@ def _kind(of: type) -> str:
 
 
 def _question(out: Value, given: Iterable[Value]) -> str:
-    """Which part of what came out went in?"""
     into = next((each for each in given if each is not None), None)
     return (
         f"{to_json(out)} was read, which is {_kind(type(out))}, and what was written is {_kind(type(into))}, such as "
-        f"{to_json(into)}: which part of it was written? Record what was read as it was written"
+        f"{to_json(into)}; record reads in the same form as writes"
     )
 
 
-# --- what a history would be about without one or two of its actions, where nobody can judge it with them
+# --- unknown actions: the history may be recognizable without one or two of them
 
-LOOKED_AT: Final = 2000
-"""So many events of a history are enough to tell what it is about."""
+_EXAMINED_EVENTS_MAX: Final = 2000
+"""The number of events that are examined to recognize a history without some of its actions."""
 
 
-def nearly(history: History, about: Callable[[History], str]) -> str:
-    """What to do, where it is about something that `about` names without some actions; "" where it is not."""
+def suggest_omitting(history: History, about: Callable[[History], str]) -> str:
+    """Suggest omitting one or two actions if `about` recognizes the history without them; otherwise return ""."""
     actions = sorted(Shapes(history).actions)
-    begin = history[:LOOKED_AT]
+    begin = history[:_EXAMINED_EVENTS_MAX]
     for odd in chain(combinations(actions, 1), combinations(actions, 2)):
         if len(actions) - len(odd) > 1 and (name := about(_without(begin, odd))):
             which = " and ".join(odd)
             them, change = ("them", "they change") if len(odd) > 1 else ("it", "it changes")
             return (
-                f"no checker for this yet: upheld does not know what {which} does. Without {them} this is about a {name}: "
-                f"if {change} nothing, leave {them} out of the file"
+                f"no checker for this yet: upheld does not know what {which} does. Without {them} this is a history of a {name}: "
+                f"if {change} nothing, remove {them} from the file"
             )
     return ""
 

@@ -1,4 +1,4 @@
-"""Other names that clients have for actions which the models know."""
+"""Normalization of action names to those of the models."""
 
 from __future__ import annotations
 
@@ -12,72 +12,32 @@ import numpy as np
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import to_json
+from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS
 from .objects import names_beside_others
 from .shapes import Shapes
 
-_FIRST_READ: Final = "read-init"
-"""Asks a register what it holds before anybody wrote to it."""
-
-_WORDS: Final = {
-    "read": (
-        "r",
-        _FIRST_READ,
-        "load",
-        "fetch",
-        "lookup",
-        "look-up",
-        "query",
-        "retrieve",
-        "hget",
-        "mget",
-        "multi-get",
-        "get-many",
-    ),
-    "write": ("w", "store", "save", "set", "update", "hset"),
-    "cas": ("compare-and-set", "compare-and-swap", "compare-and-exchange", "test-and-set", "cmpxchg"),
-    "delete": ("del", "remove", "unset", "erase"),
-    "enqueue": ("enq", "offer", "publish", "produce"),
-    "dequeue": ("deq", "take", "consume", "receive", "recv"),
-    "increment": ("inc", "incr"),
-    "decrement": ("dec", "decr"),
-    "acquire": ("lock", "try-lock", "try-acquire"),
-    "release": ("unlock",),
-    "generate": ("next-id", "new-id", "generate-id", "get-id", "uuid", "new-uuid", "nextval"),
-}
-_MEANS: Final = {other: action for action, others in _WORDS.items() for other in others}
+_WORKLOAD_SYNONYMS: Final = {"increment": ("inc", "incr"), "decrement": ("dec", "decr")}
+"""Synonyms for the actions that only workload checkers have. Models declare their own."""
 
 _BY_KEY: Final = {"read": "get", "write": "put"}
-"""What maps of cells call it."""
+"""The key-value store's names for the actions of a register."""
 
 _CELLS: Final = frozenset({"read", "write", "get", "put", "append", "cas", "delete"})
 _OF_MAPS: Final = frozenset({"get", "put", "append", "delete"})
 
 
 ELEMENTS: Final = frozenset({"add", "contains", "read", "remove"})
-"""What is done to a set whose elements come and go. Beside other actions, to remove is to delete."""
+"""The actions of a set with removals. In other histories, `remove` means `delete`."""
 
-USUAL: Final = frozenset(
-    {"broadcast", "decrement", "drain", "echo", "generate", "increment", "subtract"}.union(
-        *(model.actions for model in MODELS.values())
-    )
-) - {"set"}
-"""The actions that models and checkers of workloads know. A map that is `set` may lose what it holds only if somebody says so."""
-
-
-_KINDS: Final = (
-    *(model.actions for model in MODELS.values()),
+_WORKLOAD_ACTIONS: Final = (
     frozenset({"enqueue", "dequeue", "drain"}),
     frozenset({"add", "broadcast", "read"}),
     frozenset({"increment", "decrement", "subtract", "read"}),
-    ELEMENTS,
     frozenset({"generate"}),
     frozenset({"echo"}),
 )
-"""What is done to each kind of object."""
-
-
-_VERBS: Final = USUAL | _MEANS.keys() | {"get", "put", "set", "remove"}
+"""The actions of each workload checker."""
 _NOUNS: Final = frozenset(
     {
         "balance",
@@ -98,26 +58,39 @@ _NOUNS: Final = frozenset(
 )
 
 
+def _action_sets() -> list[frozenset[str]]:
+    return [*(model.actions for model in MODELS.values()), *_WORKLOAD_ACTIONS]
+
+
+def _standard_names() -> dict[str, str]:
+    """Return the standard action for each synonym."""
+    tables = (_WORKLOAD_SYNONYMS, *(model.synonyms for model in MODELS.values()))
+    return {synonym: action for table in tables for action, synonyms in table.items() for synonym in synonyms}
+
+
+def known_actions() -> frozenset[str]:
+    """Return the actions of all models and workload checkers, except `set`, which must not select the lossy map."""
+    return frozenset[str]().union(*_action_sets()) - {"set"}
+
+
 def plain_name(action: str) -> str:
-    """An action in small letters, with hyphens between its words, and without the object: `hits.getAndAdd` is `get-and-add`."""
+    """Convert an action to kebab case and drop its receiver and object: `hits.getAndAdd` becomes `get-and-add`."""
     words = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", action).lower().replace("_", "-").strip("!?:/")
     name = re.split(r"[.:/]+", words)[-1]
     verb, _, noun = name.rpartition("-")
-    return verb if verb in _VERBS and noun in _NOUNS else name
+    return verb if noun in _NOUNS and (verb in known_actions() or verb in _standard_names()) else name
 
 
-def usual_name(action: str) -> str:
-    """What the models call an action, as far as that can be told: `compareAndSet`, `CAS` and `cas!` are `cas`."""
-    return _MEANS.get(plain_name(action), plain_name(action))
-
-
-def with_usual_names(history: History, known: Collection[str]) -> tuple[History, tuple[str, ...]]:
-    """The history with other names of actions, and a note on each, where that makes all of them known."""
+def with_standard_names(history: History, known: Collection[str]) -> tuple[History, tuple[str, ...]]:
+    """Rename actions to their standard names if that makes all of them known. Return the history and a note per rename."""
     shapes = Shapes(history)
     asked = sorted(shapes.actions)
-    names: Mapping[str, str] = {action: action if action in known else usual_name(action) for action in asked}
-    if not any({*names.values()} <= kind for kind in _KINDS):
-        names = names_beside_others(shapes, {action: plain_name(action) for action in asked}) or names
+    plain, standard = {action: plain_name(action) for action in asked}, _standard_names()
+    names: Mapping[str, str] = {
+        action: action if action in known else standard.get(name, name) for action, name in plain.items()
+    }
+    if not any({*names.values()} <= kind for kind in _action_sets()):
+        names = names_beside_others(shapes, plain) or names
     if {*names.values()} <= _CELLS and {*names.values()} & _OF_MAPS:
         names = {action: _BY_KEY.get(name, name) for action, name in names.items()}
     if names.keys() == {*names.values()} or not {*names.values()} <= {*known, *ELEMENTS}:
@@ -127,18 +100,18 @@ def with_usual_names(history: History, known: Collection[str]) -> tuple[History,
     means = np.array([actions.index(names.get(action, action)) for action in columns.actions], dtype=np.int32)
     action = np.where(columns.is_client(), means[columns.action], columns.action)
     columns = msgspec.structs.replace(columns, actions=tuple(actions), action=action)
-    notes = tuple(f"{action} is taken for {name}" for action, name in names.items() if action != name)
+    notes = tuple(f"{action} is treated as {name}" for action, name in names.items() if action != name)
     found = History(columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
     return found, notes
 
 
 def with_found_start(history: History) -> tuple[History, tuple[str, ...]]:
-    """The history with the initial value that its clients asked for, if they did and all got the same."""
-    if _FIRST_READ not in history.columns.actions or not isinstance(history.header.initial, Missing):
+    """Set the header's initial value from the `read-init` operations, if they all returned the same value."""
+    if INITIAL_READ not in history.columns.actions or not isinstance(history.header.initial, Missing):
         return history, ()
-    found = Shapes(history).shown(_FIRST_READ)
+    found = Shapes(history).shown(INITIAL_READ)
     if len(found) != 1 or found[0] is None:
         return history, ()
     header = msgspec.structs.replace(history.header, initial=found[0])
     begun = History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
-    return begun, (f"registers begin with {to_json(found[0])}, which is what {_FIRST_READ} found",)
+    return begun, (f"registers start with {to_json(found[0])}, the result of {INITIAL_READ}",)

@@ -1,4 +1,4 @@
-"""Words that mean something only beside others: `put` beside `take` fills a queue, and beside `get` a map."""
+"""Action names whose meaning depends on the others: `put` is an enqueue next to `take`, and a write next to `get`."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ Words = Mapping[str, frozenset[str]]
 
 
 class _Object(NamedTuple):
-    """What is done to an object, in the words that clients have for it, and what else tells it from others."""
+    """A kind of object: the synonyms of its actions, and a test that distinguishes it from other kinds."""
 
     words: Words
     looks_like: Callable[[Shapes, Mapping[str, str]], bool]
 
 
 def names_beside_others(shapes: Shapes, plain: Mapping[str, str]) -> Mapping[str, str] | None:
-    """What the models call these actions, where all of them together are what is done to one kind of object.
+    """Return the standard name of each action, if all of them belong to one kind of object.
 
     Args:
-        shapes: what they are given and answer.
-        plain: each action in small letters, with hyphens between its words.
+        shapes: The types of the arguments and results.
+        plain: The `plain_name` of each action.
     """
     for known in _OBJECTS:
         names = {action: _meaning(word, known.words) for action, word in plain.items()}
@@ -37,18 +37,18 @@ def _meaning(word: str, words: Words) -> str | None:
 
 
 def _has(*wanted: str) -> Callable[[Shapes, Mapping[str, str]], bool]:
-    """Whether all of these are done to it."""
+    """Return a test that all the `wanted` actions occur."""
     return lambda _, names: {*wanted} <= {*names.values()}
 
 
 def _shows_elements(shapes: Shapes, names: Mapping[str, str]) -> bool:
-    """Whether something is added, and reads answer with arrays."""
+    """Return whether elements are added and reads return arrays."""
     reads = [action for action, name in names.items() if name == "read"]
     return "add" in names.values() and tuple in shapes.results(*reads)
 
 
 def _changes_elements(shapes: Shapes, names: Mapping[str, str]) -> bool:
-    """Whether one element is added at a time, and others are removed or looked for, none of them by a key."""
+    """Return whether single elements are added, and removed or looked up, without keys."""
     done = {*names.values()}
     changes = [action for action, name in names.items() if name != "read"]
     reads = [action for action, name in names.items() if name == "read"]
@@ -57,7 +57,7 @@ def _changes_elements(shapes: Shapes, names: Mapping[str, str]) -> bool:
 
 
 def _has_keys(shapes: Shapes, names: Mapping[str, str]) -> bool:
-    """Whether something is put, and reads name a key."""
+    """Return whether values are put and reads name a key."""
     reads = [action for action, name in names.items() if name == "get"]
     return "put" in names.values() and (shapes.has_keys or str in shapes.arguments(*reads))
 
@@ -119,4 +119,4 @@ _OBJECTS: Final = (
         _has_keys,
     ),
 )
-"""Each kind of object, the more telling ones first."""
+"""The kinds of object, from most to least specific."""

@@ -1,4 +1,7 @@
-"""Requests that are written down in another form than the models expect: understood with a note, or questioned."""
+"""Normalization of requests that are recorded in another form than the models expect.
+
+Each interpretation produces a note, and an ambiguous request raises `Unclear`.
+"""
 
 from __future__ import annotations
 
@@ -10,171 +13,177 @@ import numpy as np
 from ...histories.columns import ABSENT
 from ...histories.history import History
 from ...histories.values import Map, Value
-from .answers import acknowledgements, identifiers, readings, says_done, swaps
 from .banks import ACTIONS as BANKS
-from .banks import of_banks
-from .grammar import ASKS, GIVES, REQUESTS, inside, with_key, without_key
+from .banks import normalize_bank
+from .grammar import KEY_ONLY_ACTIONS, REQUESTS, VALUE_ACTIONS, payload, with_key, without_key
+from .results import drop_acknowledgements, is_acknowledgement, normalize_cas, unwrap_ids, unwrap_reads
 from .revision import Mask, Revision, Unclear
 
 _COUNTED: Final = frozenset({"add"})
-"""What may be done without a value: who adds nothing in particular to a counter adds 1."""
+"""The actions whose value is optional: `add` without a value increments a counter by 1."""
 
 
-class Understood(NamedTuple):
-    """A history with requests and answers as the models expect them, or why nobody can tell what they mean."""
+class NormalizationResult(NamedTuple):
+    """A normalized history with notes, or the original history with the ambiguity that prevents normalization."""
 
     history: History
     notes: tuple[str, ...] = ()
     problem: str = ""
 
 
-def understand(history: History) -> Understood:
-    """The history with keys, arguments and answers of reads and updates where the models expect them.
+def normalize(history: History) -> NormalizationResult:
+    """Move the keys, arguments and results of reads and updates to where the models expect them.
 
     Raises:
-        MalformedHistory: it is no history.
+        MalformedHistory: The history is malformed.
     """
     revision = Revision(history)
     if not revision.actions:
-        return Understood(history)
+        return NormalizationResult(history)
     steps = next((steps for actions, steps in _STEPS if revision.actions <= actions), ())
     try:
         notes = [note for step in steps for note in step(revision)]
-    except Unclear as question:
-        return Understood(history, problem=str(question))
-    return Understood(revision.history(), tuple(notes))
+    except Unclear as unclear:
+        return NormalizationResult(history, problem=str(unclear))
+    return NormalizationResult(revision.history(), tuple(notes))
 
 
 def _blanks(revision: Revision) -> Iterable[str]:
-    """Leave out what asks for nothing in particular: `[]`, `{}`, and objects that only tell of their message."""
-    mine = revision.does(*ASKS) & revision.says(revision.argument)
-    for code, told in revision.different(revision.argument[mine]):
-        if told == () or (isinstance(told, Map) and not inside(told)):
-            revision.argument = np.where(mine & (revision.argument == code), np.int32(ABSENT), revision.argument)
+    """Drop empty arguments: `[]`, `{}`, and objects that have only envelope fields."""
+    selected = revision.does(*KEY_ONLY_ACTIONS) & revision.has_value(revision.argument)
+    for code, recorded in revision.distinct(revision.argument[selected]):
+        if recorded == () or (isinstance(recorded, Map) and not payload(recorded)):
+            revision.argument = np.where(selected & (revision.argument == code), np.int32(ABSENT), revision.argument)
     return ()
 
 
 def _keys(revision: Revision) -> Iterator[str]:
-    """Take keys out of arguments where an operation has none; or else a read repeats what it will have read."""
+    """Move keys out of the arguments of operations that have none, unless reads merely repeat their results there."""
     bare = revision.key == ABSENT
-    reads = revision.does(*ASKS) & revision.says(revision.argument) & bare
+    reads = revision.does(*KEY_ONLY_ACTIONS) & revision.has_value(revision.argument) & bare
     known = _known_keys(revision, reads)
     if not reads.any():
         yield from _named_otherwise(revision, bare, known)
         return
     keys, arguments = revision.key, revision.argument
     for action in sorted(revision.actions):
-        mine = revision.does(action) & bare
-        parts = {code: with_key(action, told, known) for code, told in revision.different(revision.argument[mine])}
+        selected = revision.does(action) & bare
+        parts = {
+            code: with_key(action, recorded, known) for code, recorded in revision.distinct(revision.argument[selected])
+        }
         named = {code: part for code, part in parts.items() if part is not None}
-        keys = revision.replaced(keys, mine, revision.argument, {code: key for code, (key, _) in named.items()})
+        keys = revision.replaced(keys, selected, revision.argument, {code: key for code, (key, _) in named.items()})
         arguments = revision.replaced(
-            arguments, mine, revision.argument, {code: told for code, (_, told) in named.items()}
+            arguments, selected, revision.argument, {code: recorded for code, (_, recorded) in named.items()}
         )
     nameless = keys == ABSENT
-    answered = reads & revision.is_ok
-    repeats = np.array_equal(revision.asked[answered], revision.told[answered])
-    if repeats and (nameless.any() or revision.actions <= ASKS):
+    completed = reads & revision.is_ok
+    repeats = np.array_equal(revision.raw_argument[completed], revision.raw_result[completed])
+    if repeats and (nameless.any() or revision.actions <= KEY_ONLY_ACTIONS):
         revision.argument = np.where(reads, np.int32(ABSENT), revision.argument)
         return
     groups = nameless & reads & np.isin(revision.argument, [*_groups(revision, reads)])
     if groups.any():
         raise Unclear(
-            f"{revision.example(groups)} asks for several keys. If it shows all of them as they were at one moment, record "
+            f"{revision.example(groups)} reads several keys. If it reads them atomically, record "
             'transactions, such as [["r","a",1],["r","b",2]]; if not, record a read for each key'
         )
     if nameless.any():
         raise Unclear(
-            f"{revision.example(reads)} seems to name a key, and {revision.example(nameless)} names none. "
-            'Give each operation its key in a field "key"'
+            f"{revision.example(reads)} seems to name a key, but {revision.example(nameless)} does not. "
+            'Give each operation its key in a "key" field'
         )
     revision.key, revision.argument, revision.has_keys = keys, arguments, True
     yield f"keys are taken from arguments, as in {revision.example(reads)}"
 
 
 def _groups(revision: Revision, reads: Mask) -> Iterator[int]:
-    """The arguments of these reads that name several keys."""
-    for code, told in revision.different(revision.argument[reads]):
-        if isinstance(told, tuple) and len(told) > 1 and all(isinstance(key, str) for key in told):
+    """Yield the codes of the read arguments that name several keys."""
+    for code, recorded in revision.distinct(revision.argument[reads]):
+        if isinstance(recorded, tuple) and len(recorded) > 1 and all(isinstance(key, str) for key in recorded):
             yield code
 
 
 def _known_keys(revision: Revision, reads: Mask) -> frozenset[Value]:
-    """What these reads name, and what stands in fields for a key."""
-    parts = [with_key("read", told) for _, told in revision.different(revision.argument[reads])]
-    fields: list[Value] = [key for _, key in revision.different(revision.key) if key is not None]
+    """Return the keys that appear in these reads or in key fields."""
+    parts = [with_key("read", recorded) for _, recorded in revision.distinct(revision.argument[reads])]
+    fields: list[Value] = [key for _, key in revision.distinct(revision.key) if key is not None]
     return frozenset((*fields, *(part[0] for part in parts if part is not None)))
 
 
 def _named_otherwise(revision: Revision, bare: Mask, known: Collection[Value]) -> Iterator[str]:
-    """Where some operations have keys in a field, take them out of the arguments of updates that name the same ones."""
+    """If only some operations have a key field, extract the same keys from the arguments of the other updates."""
     if not known or not bare.any():
         return
-    for action in sorted(revision.actions - ASKS):
-        mine = bare & revision.does(action)
-        parts = {code: with_key(action, told, known) for code, told in revision.different(revision.argument[mine])}
+    for action in sorted(revision.actions - KEY_ONLY_ACTIONS):
+        selected = bare & revision.does(action)
+        parts = {
+            code: with_key(action, recorded, known) for code, recorded in revision.distinct(revision.argument[selected])
+        }
         named = {code: part for code, part in parts.items() if part is not None and part[0] in known}
         if named:
-            rows = mine & np.isin(revision.argument, [*named])
+            rows = selected & np.isin(revision.argument, [*named])
             asked = revision.argument
             revision.key = revision.replaced(revision.key, rows, asked, {code: part[0] for code, part in named.items()})
-            meant = {code: part[1] for code, part in named.items()}
-            revision.argument, revision.has_keys = revision.replaced(asked, rows, asked, meant), True
+            normalized = {code: part[1] for code, part in named.items()}
+            revision.argument, revision.has_keys = revision.replaced(asked, rows, asked, normalized), True
             yield f"keys are taken from arguments, as in {revision.example(rows)}"
 
 
 def _objects(revision: Revision) -> Iterator[str]:
-    """Take the values out of request objects without a key, where all objects that are written are such."""
-    for action in sorted(revision.actions - ASKS):
-        mine = revision.does(action)
-        told = [(code, each) for code, each in revision.different(revision.argument[mine]) if isinstance(each, Map)]
-        meant = {code: taken for code, each in told if (taken := without_key(action, each)) is not each}
-        if meant and len(meant) == len(told):
-            rows = mine & np.isin(revision.argument, [*meant])
-            revision.argument = revision.replaced(revision.argument, mine, revision.argument, meant)
+    """Unwrap values from request objects without a key, if every written object is such a wrapper."""
+    for action in sorted(revision.actions - KEY_ONLY_ACTIONS):
+        selected = revision.does(action)
+        objects = [
+            (code, each) for code, each in revision.distinct(revision.argument[selected]) if isinstance(each, Map)
+        ]
+        normalized = {code: taken for code, each in objects if (taken := without_key(action, each)) is not each}
+        if normalized and len(normalized) == len(objects):
+            rows = selected & np.isin(revision.argument, [*normalized])
+            revision.argument = revision.replaced(revision.argument, selected, revision.argument, normalized)
             yield f"values are taken from objects, as in {revision.example(rows)}"
 
 
 def _arrays(revision: Revision) -> Iterator[str]:
-    """Take the values out of lists of arguments, `write([3])`, unless reads show arrays, too."""
-    mine = revision.does(*GIVES)
-    told = revision.different(revision.argument[mine & revision.says(revision.argument)])
-    if not told or not all(isinstance(each, tuple) and len(each) == 1 for _, each in told):
+    """Unwrap values from argument lists, as in `write([3])`, unless reads also return arrays."""
+    selected = revision.does(*VALUE_ACTIONS)
+    arguments = revision.distinct(revision.argument[selected & revision.has_value(revision.argument)])
+    if not arguments or not all(isinstance(each, tuple) and len(each) == 1 for _, each in arguments):
         return
-    if any(isinstance(each, tuple) for _, each in revision.different(revision.result[revision.does(*ASKS)])):
+    if any(isinstance(each, tuple) for _, each in revision.distinct(revision.result[revision.does(*KEY_ONLY_ACTIONS)])):
         return
-    meant = {code: each[0] for code, each in told if isinstance(each, tuple)}
-    revision.argument = revision.replaced(revision.argument, mine, revision.argument, meant)
-    yield f"values are taken from lists of arguments, as in {revision.example(mine)}"
+    normalized = {code: each[0] for code, each in arguments if isinstance(each, tuple)}
+    revision.argument = revision.replaced(revision.argument, selected, revision.argument, normalized)
+    yield f"values are taken from argument lists, as in {revision.example(selected)}"
 
 
 def _late_values(revision: Revision) -> Iterator[str]:
-    """Take what was written from the completion, where no invocation says it."""
-    reads = revision.different(revision.result[revision.does("read")]) if revision.actions & _COUNTED else []
+    """Take written values from the completions if no invocation has one."""
+    reads = revision.distinct(revision.result[revision.does("read")]) if revision.actions & _COUNTED else []
     is_set = any(isinstance(each, tuple) for _, each in reads)
-    for action in sorted(revision.actions & (GIVES if is_set else GIVES - _COUNTED)):
-        mine = revision.does(action)
-        late = mine & revision.says(revision.told)
-        if revision.says(revision.argument[mine]).any() or not late.any():
+    for action in sorted(revision.actions & (VALUE_ACTIONS if is_set else VALUE_ACTIONS - _COUNTED)):
+        selected = revision.does(action)
+        late = selected & revision.has_value(revision.raw_result)
+        if revision.has_value(revision.argument[selected]).any() or not late.any():
             continue
-        told = dict(revision.different(revision.told[late]))
-        if all(says_done(each) for each in told.values()):
+        results = dict(revision.distinct(revision.raw_result[late]))
+        if all(is_acknowledgement(each) for each in results.values()):
             continue
-        if (unknown := mine & ~late & revision.is_pending).any():
+        if (unknown := selected & ~late & revision.is_pending).any():
             raise Unclear(
-                f"nobody knows what {revision.example(unknown)} was to write: it was never answered, and only answers "
-                "tell. Record the value with the invocation, too"
+                f"the value of {revision.example(unknown)} is unknown: it is pending, and only completions have values. "
+                "Record the value with the invocation, too"
             )
-        parts = {code: with_key(action, each) if revision.has_keys else None for code, each in told.items()}
-        meant = {code: each if (part := parts[code]) is None else part[1] for code, each in told.items()}
-        revision.argument = revision.replaced(revision.argument, late, revision.told, meant)
+        parts = {code: with_key(action, each) if revision.has_keys else None for code, each in results.items()}
+        normalized = {code: each if (part := parts[code]) is None else part[1] for code, each in results.items()}
+        revision.argument = revision.replaced(revision.argument, late, revision.raw_result, normalized)
         revision.result = np.where(late, np.int32(ABSENT), revision.result)
-        yield f"what {action} was given is taken from its completion, as in {revision.example(late)}"
+        yield f"the argument of {action} is taken from its completion, as in {revision.example(late)}"
 
 
 _STEPS: Final[Sequence[tuple[frozenset[str], Sequence[Callable[[Revision], Iterable[str]]]]]] = (
-    (REQUESTS, (_blanks, _keys, _objects, _arrays, _late_values, acknowledgements, swaps, readings)),
-    (BANKS, (of_banks,)),
-    (frozenset({"generate"}), (identifiers,)),
+    (REQUESTS, (_blanks, _keys, _objects, _arrays, _late_values, drop_acknowledgements, normalize_cas, unwrap_reads)),
+    (BANKS, (normalize_bank,)),
+    (frozenset({"generate"}), (unwrap_ids,)),
 )
-"""How to understand the requests and answers of these actions."""
+"""The normalization steps for each set of actions."""

@@ -1,4 +1,4 @@
-"""The operations of a history while they are being understood: columns in which codes are replaced."""
+"""An editable, columnar view of a history's operations, used during normalization."""
 
 from __future__ import annotations
 
@@ -20,18 +20,20 @@ Mask: TypeAlias = npt.NDArray[np.bool_]
 
 
 class Unclear(Exception):
-    """A request or an answer may mean several things; the text says what to do."""
+    """A request or result is ambiguous. The message says how to record it unambiguously."""
 
 
 class Revision:
-    """The operations of a history as columns of codes that may be replaced.
+    """The operations of a history, as columns of value codes that normalization replaces.
 
     Attributes:
-        key, argument: what was asked for.
-        result: what an ok completion says.
-        asked, told: the argument, and what any completion says, as they were written down.
-        is_ok: which were answered.
-        has_keys: whether keys were taken out of arguments.
+        key: The key of each operation.
+        argument: The argument of each operation.
+        result: The value of each ok completion.
+        raw_argument: The argument as recorded.
+        raw_result: The value of the completion as recorded, whatever its outcome.
+        is_ok: Which operations completed ok.
+        has_keys: Whether keys were extracted from arguments.
     """
 
     def __init__(self, history: History) -> None:
@@ -39,59 +41,56 @@ class Revision:
         self._begins, self._ends = history.pairing.invocation, history.pairing.completion
         self.is_ok: Mask = (self._ends != ABSENT) & (self._columns.kind[self._ends] == CODES[Kind.OK])
         self.key, self.argument = self._columns.key[self._begins], self._columns.value[self._begins]
-        self.told: Codes = np.where(self._ends != ABSENT, self._columns.value[self._ends], np.int32(ABSENT))
-        self.result: Codes = np.where(self.is_ok, self.told, np.int32(ABSENT))
-        self.asked, self.has_keys = self.argument, False
+        self.raw_result: Codes = np.where(self._ends != ABSENT, self._columns.value[self._ends], np.int32(ABSENT))
+        self.result: Codes = np.where(self.is_ok, self.raw_result, np.int32(ABSENT))
+        self.raw_argument, self.has_keys = self.argument, False
         self._null = next((code for code, value in enumerate(self._columns.values) if value is None), ABSENT)
         self._table: Table | None = None
 
     @cached_property
     def actions(self) -> frozenset[str]:
-        """What clients asked for."""
         codes = occurring(self._columns.action[self._begins])
         return frozenset(self._columns.actions[code] for code in codes)
 
     @property
     def is_pending(self) -> Mask:
-        """Whose outcome nobody knows."""
         pending: Mask = (self._ends == ABSENT) | (self._columns.kind[self._ends] == CODES[Kind.INFO])
         return pending
 
     def does(self, *actions: str) -> Mask:
-        """Which operations are of these actions."""
+        """Return the mask of the operations with one of these actions."""
         return self._columns.does(actions)[self._begins]
 
-    def says(self, codes: Codes) -> Mask:
-        """Which of these codes are values other than null."""
+    def has_value(self, codes: Codes) -> Mask:
+        """Return the mask of the codes that stand for a value other than null."""
         something: Mask = (codes != ABSENT) & (codes != self._null)
         return something
 
-    def different(self, codes: Codes) -> list[tuple[int, Value]]:
-        """The different values among these codes, each with its code."""
+    def distinct(self, codes: Codes) -> list[tuple[int, Value]]:
+        """Return the distinct codes, each with its value."""
         values = self._values
         return [(code, values[code]) for code in occurring(codes[codes != ABSENT])]
 
     def replaced(self, codes: Codes, rows: Mask, by: Codes, meaning: Mapping[int, Value | Missing]) -> Codes:
-        """The codes, but in these rows what the codes `by` mean, as far as that is told."""
+        """Return `codes`, with each of `rows` replaced by the `meaning` of its code in `by`, if it has one."""
         table, known = self._known(), [*meaning]
         means = np.full(len(self._values) + 1, ABSENT - 1, dtype=np.int32)
         means[known] = table.codes([meaning[code] for code in known])
         found = np.where(rows, means[by], np.int32(ABSENT - 1))
         return np.where(found < ABSENT, codes, found)
 
-    def tell(
+    def replace_all(
         self,
         keys: Sequence[Value | Missing],
         arguments: Sequence[Value | Missing],
         results: Sequence[Value | Missing],
     ) -> None:
-        """Replace all that the operations say, in their order."""
+        """Replace the key, argument and result of every operation."""
         table = self._known()
-        self.key, self.argument, self.result = (table.codes(told) for told in (keys, arguments, results))
+        self.key, self.argument, self.result = (table.codes(column) for column in (keys, arguments, results))
         self.has_keys = bool((self.key != ABSENT).any())
 
     def _known(self) -> Table:
-        """The table of values, to which more may come."""
         if self._table is None:
             self._table = Table()
             self._table.codes(self._columns.values)
@@ -103,15 +102,15 @@ class Revision:
         return self._columns.values if self._table is None else self._table.values
 
     def example(self, rows: Mask) -> str:
-        """The first of these operations as it was written down."""
+        """Format the first of `rows` as it was recorded."""
         first = int(np.argmax(rows))
         action = self._columns.actions[self._columns.action[self._begins[first]]]
-        asked, told = self.asked[first], self.told[first]
-        answer = f" -> {to_json(self._columns.values[told])}" if self.is_ok[first] and told != ABSENT else ""
-        return f"{action}({'' if asked == ABSENT else to_json(self._columns.values[asked])}){answer}"
+        argument, result = self.raw_argument[first], self.raw_result[first]
+        suffix = f" -> {to_json(self._columns.values[result])}" if self.is_ok[first] and result != ABSENT else ""
+        return f"{action}({'' if argument == ABSENT else to_json(self._columns.values[argument])}){suffix}"
 
     def history(self) -> History:
-        """The events, with what was understood."""
+        """Return the normalized history."""
         columns, has_end = self._columns, self._ends != ABSENT
         key, value = columns.key.copy(), columns.value.copy()
         key[self._begins], value[self._begins] = self.key, self.argument

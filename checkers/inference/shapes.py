@@ -1,4 +1,4 @@
-"""What clients asked for and were answered, action by action: the types of values, worked out on columns in one pass."""
+"""The types of the arguments and results of each action, computed in one pass over the columns."""
 
 from __future__ import annotations
 
@@ -18,72 +18,69 @@ Types: TypeAlias = frozenset[type]
 Codes: TypeAlias = npt.NDArray[np.int32]
 
 NOTHING: Final[Types] = frozenset({Missing, type(None)})
-"""The types of what says nothing: no value, and null."""
+"""The types of a missing value and of null."""
 
 _OK: Final = CODES[Kind.OK]
 
 
 class Shapes:
-    """The arguments and results of a history, as far as recognition asks for them.
+    """A summary of a history's arguments and results for inference.
 
     Attributes:
-        history: what clients saw.
-        begins: the rows of all invocations.
-        ends: the rows of all ok completions.
-        answered: which invocations these complete.
+        history: The history.
+        begins: The rows of all invocations.
+        ends: The rows of all ok completions.
+        is_ok: Which invocations completed ok.
     """
 
     def __init__(self, history: History) -> None:
         self.history = history
         pairing, columns = history.pairing, history.columns
         self.begins = pairing.invocation
-        self.answered = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == _OK)
-        self.ends = pairing.completion[self.answered]
+        self.is_ok = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == _OK)
+        self.ends = pairing.completion[self.is_ok]
 
     @cached_property
     def actions(self) -> frozenset[str]:
-        """What clients asked for."""
-        return frozenset(self._asked)
+        return frozenset(self._argument_types)
 
     @cached_property
     def has_keys(self) -> bool:
-        """Whether some operation names its object."""
         return bool((self.history.columns.key[self.begins] != ABSENT).any())
 
     def arguments(self, *actions: str) -> Types:
-        """The types of what these actions were given; `Missing` is that of no value."""
-        return frozenset().union(*(self._asked.get(action, frozenset()) for action in actions))
+        """Return the types of the arguments of these actions, with `Missing` for no value."""
+        return frozenset().union(*(self._argument_types.get(action, frozenset()) for action in actions))
 
     def results(self, *actions: str) -> Types:
-        """The types of what these actions were answered."""
-        return frozenset().union(*(self._told.get(action, frozenset()) for action in actions))
+        """Return the types of the results of these actions."""
+        return frozenset().union(*(self._result_types.get(action, frozenset()) for action in actions))
 
     def given(self, *actions: str) -> Sequence[Value]:
-        """The different arguments of these actions, without those that are missing."""
+        """Return the distinct arguments of these actions."""
         return self._different(self.begins, actions)
 
     def shown(self, *actions: str) -> Sequence[Value]:
-        """The different results of these actions."""
+        """Return the distinct results of these actions."""
         return self._different(self.ends, actions)
 
     @cached_property
     def _types(self) -> tuple[list[type], npt.NDArray[np.int64]]:
-        """The types of values, and for each code the number of its own; the last place is that of ABSENT."""
+        """The distinct types, and the index of each code's type. The last entry is for ABSENT."""
         of = [*map(type, self.history.columns.values), Missing]
         types = list(dict.fromkeys(of))
         number = {each: place for place, each in enumerate(types)}
         return types, np.fromiter(map(number.__getitem__, of), dtype=np.int64, count=len(of))
 
     @cached_property
-    def _asked(self) -> dict[str, Types]:
+    def _argument_types(self) -> dict[str, Types]:
         return self._by_action(self.begins)
 
     @cached_property
-    def _told(self) -> dict[str, Types]:
+    def _result_types(self) -> dict[str, Types]:
         return self._by_action(self.ends)
 
     def _by_action(self, rows: npt.NDArray[np.int64]) -> dict[str, Types]:
-        """The types of the values in these rows, by action."""
         columns, (types, numbers) = self.history.columns, self._types
         found = np.zeros((len(columns.actions), len(types)), dtype=np.bool_)
         found[columns.action[rows], numbers[columns.value[rows]]] = True
@@ -101,7 +98,7 @@ class Shapes:
 
 
 def distinct(codes: Codes, size: int) -> Sequence[int]:
-    """The different codes among these, but for ABSENT, in their order; all are below `size`."""
+    """Return the distinct codes other than ABSENT, in ascending order. All must be below `size`."""
     found = np.zeros(size + 1, dtype=np.bool_)
     found[codes] = True
     return np.flatnonzero(found[:size]).tolist()

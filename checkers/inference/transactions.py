@@ -1,4 +1,4 @@
-"""Operations whose arguments are arrays of steps, such as `["r", "x", null]`, as Jepsen's workloads write them."""
+"""Inference of Jepsen-style transactions, whose arguments are arrays of micro-operations such as `["r", "x", null]`."""
 
 from __future__ import annotations
 
@@ -25,36 +25,36 @@ _WORD: Final = ("f", "op", "type", "action", "fn")
 _MEANS: Final = {"read": "r", "get": "r", "write": "w", "put": "w", "set": "w", "r": "r", "w": "w"}
 
 _MOVES: Final = frozenset({"assign", "subscribe", "crash", "debug-topic-partitions"})
-"""What clients of a log do besides; it is made of no steps."""
+"""The actions of log clients that do not consist of micro-operations."""
 
 
-def words_of(shapes: Shapes) -> frozenset[str]:
-    """What the steps of all operations are called; none where some operation is not made of steps."""
+def step_names(shapes: Shapes) -> frozenset[str]:
+    """Return the names of all micro-operations, or nothing if some operation does not consist of them."""
     actions = shapes.actions - _MOVES
     if not actions or not shapes.arguments(*actions) <= {tuple}:
         return frozenset()
     words: set[str] = set()
-    for told in shapes.given(*actions):
-        if not _are_steps(told):
+    for recorded in shapes.given(*actions):
+        if not _are_steps(recorded):
             return frozenset()
-        words.update(str(step[0]) for step in told)
+        words.update(str(step[0]) for step in recorded)
     return frozenset(words)
 
 
-def are_others(shapes: Shapes) -> bool:
-    """Whether transactions are made of no steps at all, but of something else."""
-    given = [told for told in shapes.given(TRANSACTION) if told] if shapes.actions == {TRANSACTION} else []
+def are_opaque(shapes: Shapes) -> bool:
+    """Return whether the history has only transactions, and none of them consists of micro-operations."""
+    given = [recorded for recorded in shapes.given(TRANSACTION) if recorded] if shapes.actions == {TRANSACTION} else []
     return bool(given) and not any(map(_are_steps, given))
 
 
-def _are_steps(told: Value) -> TypeGuard[tuple[tuple[Value, ...], ...]]:
-    return isinstance(told, tuple) and all(
-        isinstance(step, tuple) and len(step) > 0 and isinstance(step[0], str) for step in told
+def _are_steps(recorded: Value) -> TypeGuard[tuple[tuple[Value, ...], ...]]:
+    return isinstance(recorded, tuple) and all(
+        isinstance(step, tuple) and len(step) > 0 and isinstance(step[0], str) for step in recorded
     )
 
 
 def as_transactions(history: History) -> History:
-    """The same operations, each called a transaction, whatever its client called it."""
+    """Rename every client action to `txn`."""
     columns = history.columns
     if {columns.actions[code] for code in np.unique(columns.action[columns.is_client()])} <= {TRANSACTION}:
         return history
@@ -65,37 +65,41 @@ def as_transactions(history: History) -> History:
 
 
 def with_plain_steps(history: History) -> History:
-    """The same transactions, made of steps such as `["r", "x", null]`, where they are made of objects or of other words."""
+    """Normalize micro-operations that are objects or use other names to the form `["r", "x", null]`."""
     revision = Revision(history)
-    asked = [told for _, told in revision.different(revision.argument)]
-    if not asked or not all(isinstance(told, tuple) and all(map(_is_step, told)) for told in asked):
+    arguments = [recorded for _, recorded in revision.distinct(revision.argument)]
+    if not arguments or not all(isinstance(recorded, tuple) and all(map(_is_step, recorded)) for recorded in arguments):
         return history
     for rows, name in ((revision.argument != ABSENT, "argument"), (revision.is_ok, "result")):
         codes = getattr(revision, name)
-        told = revision.different(codes[rows])
-        meant = {code: tuple(map(_plain, each)) for code, each in told if isinstance(each, tuple)}
-        setattr(revision, name, revision.replaced(codes, rows, codes, meant))
-    silent = revision.is_ok & ~revision.says(revision.result)
-    written = {code: told for code, told in revision.different(revision.argument[silent]) if _only_writes(told)}
+        recorded = revision.distinct(codes[rows])
+        normalized = {code: tuple(map(_plain, each)) for code, each in recorded if isinstance(each, tuple)}
+        setattr(revision, name, revision.replaced(codes, rows, codes, normalized))
+    silent = revision.is_ok & ~revision.has_value(revision.result)
+    written = {
+        code: recorded for code, recorded in revision.distinct(revision.argument[silent]) if _only_writes(recorded)
+    }
     revision.result = revision.replaced(revision.result, silent, revision.argument, written)
     return revision.history()
 
 
-def tells_nothing(shapes: Shapes) -> bool:
-    """Whether some answer does not say what the steps did; one that only writes need not."""
+def has_empty_results(shapes: Shapes) -> bool:
+    """Return whether some ok completion has no result, which is valid for a write-only transaction."""
     return not NOTHING.isdisjoint(shapes.results(*shapes.actions - _MOVES))
 
 
-def _only_writes(told: Value) -> bool:
-    return _are_steps(told) and all(step[0] == "w" for step in told)
+def _only_writes(recorded: Value) -> bool:
+    return _are_steps(recorded) and all(step[0] == "w" for step in recorded)
 
 
-def _is_step(told: Value) -> bool:
-    return _plain(told) is not told or (isinstance(told, tuple) and len(told) > 0 and isinstance(told[0], str))
+def _is_step(recorded: Value) -> bool:
+    return _plain(recorded) is not recorded or (
+        isinstance(recorded, tuple) and len(recorded) > 0 and isinstance(recorded[0], str)
+    )
 
 
 def _plain(step: Value) -> Value:
-    """`{"f": "read", "key": "x"}` and `["read", "x"]` are `["r", "x", null]`."""
+    """Normalize `{"f": "read", "key": "x"}` and `["read", "x"]` to `["r", "x", null]`."""
     if isinstance(step, Map):
         fields = {name.lower(): value for name, value in step.items()}
         word, key, value = field(fields, _WORD), field(fields, KEY), field(fields, VALUE)
@@ -108,13 +112,14 @@ def _plain(step: Value) -> Value:
 
 
 def look_for_long_forks(shapes: Shapes) -> bool:
-    """Whether each transaction either reads a group of keys or writes 1 to one, and none writes a key again.
+    """Return whether the history matches Jepsen's long-fork workload.
 
-    So does Jepsen's workload that looks for long forks: its keys are numbers, and of groups of three one has the keys 6, 7 and 8.
+    Each transaction either reads a group of keys or writes 1 to one key, and no key is written twice. Keys are integers
+    in aligned groups, such as 6, 7 and 8 for groups of three.
     """
     wrote, groups = [], set()
-    for told in shapes.given(*shapes.actions):
-        steps = told if _are_steps(told) else ()
+    for recorded in shapes.given(*shapes.actions):
+        steps = recorded if _are_steps(recorded) else ()
         if all(step[0] in READS for step in steps):
             groups.add(_size_of_group([step[1] for step in steps]))
         elif len(steps) == 1 and len(steps[0]) == 3 and steps[0][2] == 1:
@@ -125,7 +130,7 @@ def look_for_long_forks(shapes: Shapes) -> bool:
 
 
 def _size_of_group(keys: Sequence[Value]) -> int:
-    """How many keys such a group has; 0 where these are none."""
+    """Return the size of the aligned group that `keys` form, or 0 if they form none."""
     numbers = sorted(key for key in keys if type(key) is int)
     size = len(keys)
     is_group = size > 1 and len(numbers) == size and numbers == [*range(numbers[0], numbers[0] + size)]

@@ -1,6 +1,6 @@
-"""Workloads that are known by what their operations ask and answer, and who judges each of them.
+"""Recognition of standard workloads from their arguments and results, and the choice of a checker for each.
 
-The checkers of invariants are slow to import, and most histories need none: a workload imports its own.
+The invariant checkers are slow to import and rarely needed, so each workload imports its own.
 """
 # ruff: noqa: PLC0415
 
@@ -15,13 +15,13 @@ from ...specs.objects.append_list import AppendList
 from ...specs.objects.bank import Bank as Accounts
 from ...specs.objects.counter import Counter as Sum
 from ...specs.objects.element_set import ElementSet
-from ...specs.objects.registry import MODELS, UNGUESSED
+from ...specs.objects.registry import MODELS
 from ..verdict import Checker
 from .shapes import NOTHING, Shapes
 
 
 class KnownWorkload(NamedTuple):
-    """What a history is about; the rest is as in `Recognised`."""
+    """A recognized workload. The fields have the same meaning as in `InferenceResult`."""
 
     name: str
     note: str = ""
@@ -31,49 +31,46 @@ class KnownWorkload(NamedTuple):
 
 
 _ONE_OR_ALL: Final = (
-    "reads answer with arrays, and nobody can tell whether these show what a register holds, or all that was written so "
-    "far. If it is one value, record it without the array"
+    "reads return arrays, which could be a register's value or the list of all values written so far. "
+    "If it is a single value, record it without the array"
 )
 
 WRITES: Final = "set of writes"
 
 
 def log() -> KnownWorkload:
-    """Operations that send and poll."""
     from ..invariants import Logs
 
-    return KnownWorkload("log", "taken for a log: its operations send and poll", checker=Logs())
+    return KnownWorkload("log", "treated as a log: its operations send and poll", checker=Logs())
 
 
 def long_forks() -> KnownWorkload:
-    """Transactions that look for long forks."""
     from ..invariants import LongFork
 
-    note = "taken for a search for long forks: each key is written once, and read with others"
+    note = "treated as a long-fork test: each key is written once, and read with others"
     return KnownWorkload("long forks", note, checker=LongFork())
 
 
-def recognised(shapes: Shapes) -> KnownWorkload | None:
-    """The first workload whose operations look like these, if there is any."""
+def match_workload(shapes: Shapes) -> KnownWorkload | None:
+    """Return the first workload that matches the operations, if any."""
     return next(filter(None, (looks_like(shapes) for looks_like in _WORKLOADS)), None)
 
 
-def guessed(shapes: Shapes) -> KnownWorkload:
-    """The simplest model that has these actions, or the question which one it is."""
+def guess_workload(shapes: Shapes) -> KnownWorkload:
+    """Return the simplest guessable model that has these actions, or a problem that asks the user to choose one."""
     actions = sorted(shapes.actions)
-    able = [name for name, model in MODELS.items() if model.actions.issuperset(actions)]
+    candidates = [name for name, model in MODELS.items() if model.actions.issuperset(actions)]
     named = ", ".join(actions)
-    for name in able:
-        if name not in UNGUESSED and actions:
+    for name in candidates:
+        if MODELS[name].is_guessable and actions:
             return KnownWorkload(name, f"the model {name} was guessed from the actions {named}", model=MODELS[name]())
     if not actions:
-        return KnownWorkload("", problem="the history holds no operation of a client")
-    if able:
-        which = " or ".join(f"a {name}: say --model {name}" for name in able)
-        return KnownWorkload("", problem=f"nothing tells what {named} are done to. It could be {which}")
-    problem = (
-        f"no checker for this yet: nothing that upheld knows does {named}. `upheld list models` tells what it knows"
-    )
+        return KnownWorkload("", problem="the history has no client operations")
+    if candidates:
+        options = " or ".join(f"--model {name}" for name in candidates)
+        return KnownWorkload("", problem=f"the actions {named} do not determine a model; pass {options}")
+    noun = "action" if len(actions) == 1 else "actions"
+    problem = f"no built-in model has the {noun} {named}; see `upheld list models`, or pass --model file.py:Model"
     return KnownWorkload("", problem=problem)
 
 
@@ -83,8 +80,8 @@ def _bank(shapes: Shapes) -> KnownWorkload | None:
     from ..invariants import Bank
 
     if isinstance(shapes.history.header.initial, Map):
-        return KnownWorkload("bank", "taken for a bank: it transfers", model=Accounts(), checker=Bank())
-    note = "taken for a bank: it transfers. Nobody says what accounts held at first, so totals are compared"
+        return KnownWorkload("bank", "treated as a bank: the history has transfers", model=Accounts(), checker=Bank())
+    note = "treated as a bank: the history has transfers. The initial balances are unknown, so only totals are compared"
     return KnownWorkload("bank", note, checker=Bank())
 
 
@@ -96,46 +93,48 @@ def _set(shapes: Shapes) -> KnownWorkload | None:
 
     (add,) = adds
     checker = Set(adds=(add,)) if _reads_come_last(shapes) else SetFull(adds=(add,))
-    return KnownWorkload("set", f"taken for a set: reads answer with arrays of what {add} was given", checker=checker)
+    return KnownWorkload("set", f"treated as a set: reads return arrays of the arguments of {add}", checker=checker)
 
 
 def _elements(shapes: Shapes) -> KnownWorkload | None:
-    """A set whose elements come and go, or are looked for."""
+    """Match a set with removals or membership tests."""
     if not shapes.actions <= ElementSet.actions or not shapes.actions & {"contains", "remove"}:
         return None
-    tells = any(answer is False for answer in shapes.shown("add", "remove"))
-    note = "taken for a set: elements are added, and removed or looked for"
-    return KnownWorkload("set", note, model=ElementSet(tells=tells))
+    reports_changes = any(result is False for result in shapes.shown("add", "remove"))
+    note = "treated as a set: elements are added, and removed or looked up"
+    return KnownWorkload("set", note, model=ElementSet(tells=reports_changes))
 
 
 def _writes(shapes: Shapes) -> KnownWorkload | None:
-    """Values that are written side by side, and read all at once."""
+    """Match writes whose values are all returned by each read."""
     if shapes.actions != {"write", "read"} or not _shows(shapes, "read", tuple) or tuple in shapes.arguments("write"):
         return None
     if not _list_writes(shapes):
         return KnownWorkload("register", problem=_ONE_OR_ALL)
     from ..invariants import WriteOrder
 
-    note = "taken for a set of writes, whose order is judged: reads answer with arrays of what was written"
+    note = "treated as a set of writes whose order is checked: reads return arrays of written values"
     return KnownWorkload(WRITES, note, checker=WriteOrder())
 
 
 def _list_writes(shapes: Shapes) -> bool:
-    """Whether some read shows two values that were written, and nothing else; or each shows whatever was ever written."""
+    """Return whether only one value is written, or some read returns several values that were all written."""
     written = {identity(value) for value in shapes.given("write")}
-    shown = ({*map(identity, told)} for told in shapes.shown("read") if isinstance(told, tuple) and len(told) != 1)
+    shown = (
+        {*map(identity, result)} for result in shapes.shown("read") if isinstance(result, tuple) and len(result) != 1
+    )
     return len(written) == 1 or any(len(each) > 1 and each <= written for each in shown)
 
 
 def _lists(shapes: Shapes) -> KnownWorkload | None:
-    """Lists that values are appended to, in place of the strings of a key-value store."""
+    """Match appends to lists, as opposed to the strings of a key-value store."""
     if "append" not in shapes.actions or shapes.arguments("append") <= NOTHING | {str}:
         return None
     if shapes.actions <= {"append", "get"} and _shows(shapes, "get", tuple):
-        note = "taken for a list: reads answer with arrays of what was appended"
+        note = "treated as a list: reads return arrays of appended values"
         return KnownWorkload("append-list", note, model=AppendList(read="get"))
     return KnownWorkload(
-        "lists", problem="no checker for this yet: lists that are written or read in other ways than whole"
+        "lists", problem="no checker for this yet: lists with operations other than append and a read of the whole list"
     )
 
 
@@ -144,9 +143,7 @@ def _counter(shapes: Shapes) -> KnownWorkload | None:
         return None
     if not shapes.arguments("add") <= NOTHING | {int}:
         return None
-    return KnownWorkload(
-        "counter", "taken for a counter: numbers are added, and reads answer with a number", model=Sum()
-    )
+    return KnownWorkload("counter", "treated as a counter: numbers are added, and reads return a number", model=Sum())
 
 
 def _queue(shapes: Shapes) -> KnownWorkload | None:
@@ -156,9 +153,9 @@ def _queue(shapes: Shapes) -> KnownWorkload | None:
 
     if "drain" in shapes.actions:
         return KnownWorkload(
-            "queue", "taken for a queue that is drained: all that was put in comes out", checker=TotalQueue()
+            "queue", "treated as a drained queue: every enqueued element must be dequeued", checker=TotalQueue()
         )
-    note = "taken for a queue that keeps no order; --model queue asks for first in, first out"
+    note = "treated as an unordered queue; pass --model queue to check FIFO order"
     return KnownWorkload("queue", note, checker=Queue())
 
 
@@ -166,16 +163,18 @@ def _unique_ids(shapes: Shapes) -> KnownWorkload | None:
     if shapes.actions != {"generate"}:
         return None
     if not shapes.results("generate").isdisjoint(NOTHING):
-        return KnownWorkload("unique ids", problem="some answers do not say which identifier was given out")
-    parts = [part for told in shapes.shown("generate") if isinstance(told, tuple) for part in {*map(identity, told)}]
+        return KnownWorkload("unique ids", problem="some results do not include the generated ID")
+    parts = [
+        part for result in shapes.shown("generate") if isinstance(result, tuple) for part in {*map(identity, result)}
+    ]
     if len({*parts}) < len(parts):
-        question = (
-            "some answers are arrays with a part in common: is each one identifier, or several? Record ids as text"
-        )
-        return KnownWorkload("unique ids", problem=question)
+        problem = "some results are overlapping arrays, and each could be one ID or several; record IDs as strings"
+        return KnownWorkload("unique ids", problem=problem)
     from ..invariants import UniqueIds
 
-    return KnownWorkload("unique ids", "taken for a source of unique ids: it only generates", checker=UniqueIds())
+    return KnownWorkload(
+        "unique ids", "treated as a unique ID generator: the only action is generate", checker=UniqueIds()
+    )
 
 
 def _echo(shapes: Shapes) -> KnownWorkload | None:
@@ -183,7 +182,7 @@ def _echo(shapes: Shapes) -> KnownWorkload | None:
         return None
     from ..invariants import Echo
 
-    return KnownWorkload("echo", "taken for an echo", checker=Echo())
+    return KnownWorkload("echo", "treated as an echo service", checker=Echo())
 
 
 _WORKLOADS: Final[Sequence[Callable[[Shapes], KnownWorkload | None]]] = (
@@ -200,11 +199,11 @@ _WORKLOADS: Final[Sequence[Callable[[Shapes], KnownWorkload | None]]] = (
 
 
 def _shows(shapes: Shapes, read: str, kind: type) -> bool:
-    """Whether the action answers with values of this type, and now and then with nothing."""
+    """Return whether the action returns values of type `kind`, and otherwise only null or nothing."""
     return kind in shapes.results(read) and shapes.results(read) <= NOTHING | {kind}
 
 
 def _reads_come_last(shapes: Shapes) -> bool:
-    """Whether every answered read began after all updates had ended or for ever pending."""
+    """Return whether every ok read was invoked after all updates had completed."""
     pairing, reads = shapes.history.pairing, shapes.history.columns.does({"read"})[shapes.begins]
-    return bool(pairing.ended[~reads].max(initial=-1) < pairing.began[reads & shapes.answered].min(initial=2**62))
+    return bool(pairing.ended[~reads].max(initial=-1) < pairing.began[reads & shapes.is_ok].min(initial=2**62))

@@ -1,7 +1,7 @@
-"""Is what a program logged a behaviour of a protocol? Each line must be a step of it, and show what the protocol says then."""
+"""Trace validation: check that a program's log is a behavior of a protocol."""
 
-from .judge import judged
-from .mapping import LogMap
-from .validate import Validator, proves, validate
+from .mapping import LogMap, TraceMapping
+from .validate import Validator, validate, verify_witness
+from .verdicts import trace_verdict
 
-__all__ = ["LogMap", "Validator", "judged", "proves", "validate"]
+__all__ = ["LogMap", "TraceMapping", "Validator", "trace_verdict", "validate", "verify_witness"]

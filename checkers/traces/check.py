@@ -1,4 +1,4 @@
-"""Logs in files, held against a protocol."""
+"""Trace validation of log files."""
 
 from __future__ import annotations
 
@@ -6,52 +6,53 @@ from collections.abc import Sequence
 
 from ...histories.errors import UsageError
 from ..verdict import Upheld, Verdict
-from .judge import judged, judged_together
+from .interleaving import find_interleaving
 from .logs import events_in
-from .mapping import LogMap, opened, opened_together
-from .mutations import power
-from .runs import judged_apart
-from .together import follow_together
+from .mapping import LogMap, get_run_of, open_log, open_logs
+from .mutations import run_mutations
+from .runs import check_each_run
 from .validate import validate
+from .verdicts import interleaving_verdict, trace_verdict
 
 
 def check(
-    mapping: LogMap, paths: Sequence[str], *, window_s: float | None = None, changes: int = 0, seed: int = 0
+    mapping: LogMap, paths: Sequence[str], *, window_s: float | None = None, mutations: int = 0, seed: int = 0
 ) -> Verdict:
-    """Whether the logs are together one behaviour of the protocol.
+    """Check that the logs together are a behavior of the protocol.
 
     Args:
-        mapping: what a line of a log stands for.
-        paths: of the logs.
-        window_s: how far the clocks of two logs may be apart; None: nothing is known of clocks.
-        changes: in how many places a run is changed, to see whether that would be noticed.
-        seed: which places these are.
+        mapping: The trace mapping.
+        paths: The log files.
+        window_s: The maximum clock skew between logs, or None if it is unknown.
+        mutations: The number of mutations to apply to a valid log, to measure how many would be detected.
+        seed: The random seed for the mutations.
 
     Raises:
-        UsageError: a log cannot be read, there is a window and the map says nothing of time, or several runs are to be changed.
-        MalformedHistory: a line is no JSON object.
+        UsageError: A log is unreadable, the mapping lacks `time` for a window, or mutations are requested for several
+            runs.
+        MalformedHistory: A line is not a JSON object.
     """
-    if hasattr(mapping, "run_of"):
-        if changes:
-            raise UsageError("--changes is for logs of one run, and this map tells several apart")
-        return judged_apart(mapping, {path: events_in(path) for path in paths}, window_s)
+    if get_run_of(mapping) is not None:
+        if mutations:
+            raise UsageError("--mutations needs logs of a single run, but this mapping splits them with run_of")
+        return check_each_run(mapping, {path: events_in(path) for path in paths}, window_s)
     if len(paths) == 1:
-        return _one(mapping, paths[0], changes, seed)
-    mapping, read = opened_together(mapping, map(events_in, paths))
+        return _one(mapping, paths[0], mutations, seed)
+    mapping, read = open_logs(mapping, map(events_in, paths))
     logs = dict(zip(paths, map(list, read), strict=True))
-    found = follow_together(mapping, list(logs.values()), window_s)
-    verdict = judged_together(found, logs)
-    if changes and isinstance(verdict, Upheld):
-        return judged(found.validator, power(mapping, found.events, count=changes, seed=seed))
+    found = find_interleaving(mapping, list(logs.values()), window_s)
+    verdict = interleaving_verdict(found, logs)
+    if mutations and isinstance(verdict, Upheld):
+        return trace_verdict(found.validator, run_mutations(mapping, found.events, count=mutations, seed=seed))
     return verdict
 
 
-def _one(mapping: LogMap, path: str, changes: int, seed: int) -> Verdict:
-    """The same for one log, which need not fit into memory unless it is to be changed."""
-    mapping, read = opened(mapping, events_in(path))
-    events = list(read) if changes else read
-    followed = validate(mapping, events)
-    verdict = judged(followed)
+def _one(mapping: LogMap, path: str, mutations: int, seed: int) -> Verdict:
+    """Check a single log, which is streamed unless it is to be mutated."""
+    mapping, read = open_log(mapping, events_in(path))
+    events = list(read) if mutations else read
+    validator = validate(mapping, events)
+    verdict = trace_verdict(validator)
     if isinstance(events, list) and isinstance(verdict, Upheld):
-        return judged(followed, power(mapping, events, count=changes, seed=seed))
+        return trace_verdict(validator, run_mutations(mapping, events, count=mutations, seed=seed))
     return verdict

@@ -1,4 +1,4 @@
-"""Logs as events: JSON Lines of any program, or the trace of a run of upheld, whose notes get names for what they say."""
+"""Reading events from the JSON Lines log of any program, or from an upheld trace."""
 
 from __future__ import annotations
 
@@ -13,33 +13,33 @@ from .mapping import Event
 
 
 def events_in(path: str) -> Iterator[Event]:
-    """The objects in a file, which may be compressed, in order; `-` is standard input.
+    """Yield the events of a file, which may be compressed; `-` is standard input.
 
     Raises:
-        UsageError: it cannot be read.
-        MalformedHistory: a line is no JSON object.
+        UsageError: The file cannot be read.
+        MalformedHistory: A line is not a JSON object.
     """
     with open_source(path) as source:
         for line in source:
             if not line.strip():
                 continue
             try:
-                told = decode_object(line)
+                record = decode_object(line)
             except MalformedHistory as problem:
                 raise problem.located(path=source.path, line=source.number) from problem
-            yield _named(told)
+            yield _named(record)
 
 
 def notes(trace: Trace) -> Iterator[Event]:
-    """A trace as its file has it: a header that names the nodes, and the notes, each with its facts by name."""
+    """Yield a trace as events: a header with the nodes, then each note with its facts as named fields."""
     yield {"nodes": list(trace.nodes)}
     for note in trace:
         yield {"time": note.time, "node": note.node, "kind": note.kind, **_facts(note.kind, note.facts)}
 
 
-def _named(told: dict[str, Any]) -> Event:
-    """A note of a trace with its facts by name; any other event as it is."""
-    return {**told, **_facts(told.get("kind"), told.get("facts"))}
+def _named(record: dict[str, Any]) -> Event:
+    """Add the facts of a trace note as named fields. Other events are unchanged."""
+    return {**record, **_facts(record.get("kind"), record.get("facts"))}
 
 
 def _facts(kind: Any, facts: Any) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""What a log has to do with a protocol.
+"""Trace mappings, which relate the events of a log to the steps of a protocol.
 
 class Lamps:
     protocol = Lamp()
@@ -6,69 +6,150 @@ class Lamps:
     def steps(self, event, state):
         return [step("press")] if event["kind"] == "pressed" else [()]
 
-    def shown(self, event, state):
+    def expected_fields(self, event, state):
         return {"light": state.light}
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, Protocol, TypeAlias
 
 from ...specs.protocols.rules import SpecStep
+from ...specs.renamed import MAPPING_OLD_NAMES, member_name
 
 Event: TypeAlias = Mapping[str, Any]
 """A line of a log."""
 
-Way: TypeAlias = SpecStep | Sequence[SpecStep]
-"""What may have happened: one step, or several that were logged as one; none of them: nothing that the protocol speaks of."""
+Interpretation: TypeAlias = SpecStep | Sequence[SpecStep]
+"""One interpretation of an event: a step, or a sequence of steps. An empty sequence is a stuttering step."""
 
 
-class LogMap(Protocol):
-    """Reads a log as a run of a protocol.
+class TraceMapping(Protocol):
+    """An interpretation of a log as a run of a protocol.
 
-    Optional members, looked up by name:
-
-    - `run_of(event)`: the run that an event belongs to, such as the name of a transaction, where a log has many at a time; None: none;
-    - `starting(event) -> Map`: the same map for a log that begins with this event, which may say how the program was set up;
-    - `knowing(events) -> Map`: the same map for a log with all these events, where later ones say what earlier ones leave open;
-    - `read(events) -> Iterable[Event]`: the events of a log, where lines have to be joined or left out first;
-    - `silent(event, state) -> Iterable[Step]`: steps that nobody logs and that may have been taken before this event;
-    - `time(event) -> float`: when it was logged, in seconds;
-    - `apart = True`: of several logs, no event stands in the way of one in another log, as where each is about a node of its own, and
-      messages are never taken off the network. Then the first order in which they can be followed is as good as any other.
+    `TraceMappingOptions` documents the optional members. The former names `shown`, `silent`, `apart` and `knowing` still
+    work for `expected_fields`, `unlogged_steps`, `independent` and `for_events`.
     """
 
     @property
     def protocol(self) -> Any:
-        """The protocol, made as the program was set up."""
+        """The protocol, configured like the program."""
         ...
 
-    def steps(self, event: Event, state: Any) -> Iterable[Way]:
-        """What an event may stand for, where the protocol was in this state."""
+    def steps(self, event: Event, state: Any, /) -> Iterable[Interpretation]:
+        """Return the possible interpretations of `event` in `state`."""
         ...
 
-    def shown(self, event: Event, state: Any) -> Mapping[str, Any]:
-        """What the event would show after it, if the protocol is in this state then: by the names of its own fields."""
+    def expected_fields(self, event: Event, state: Any, /) -> Mapping[str, Any]:
+        """Return the values that the fields of `event` must have if it leads to `state`. Absent fields are not compared."""
         ...
 
 
-def opened(mapping: LogMap, events: Iterable[Event]) -> tuple[LogMap, Iterator[Event]]:
-    """The map for a log that begins so, and the events as it reads them."""
-    found, (read,) = opened_together(mapping, [events])
+LogMap = TraceMapping
+
+
+class TraceMappingOptions(Protocol):
+    """The optional members of a trace mapping. It may define any subset; read them through the accessors below.
+
+    Attributes:
+        independent: Whether an event never disables one in another log, as when each log describes its own node and
+            messages stay in the network. Then the search for an interleaving does not backtrack.
+    """
+
+    independent: bool
+
+    def run_of(self, event: Event, /) -> Any:
+        """Return the run that `event` belongs to, such as a transaction ID, or None. For logs of many concurrent runs."""
+        ...
+
+    def starting(self, event: Event, /) -> TraceMapping:
+        """Return the mapping for a log whose first event is `event`, which may describe the configuration."""
+        ...
+
+    def for_events(self, events: Sequence[Event], /) -> TraceMapping:
+        """Return the mapping for a whole log, if later events are needed to interpret earlier ones."""
+        ...
+
+    def read(self, events: Iterable[Event], /) -> Iterable[Event]:
+        """Preprocess a log, for example to merge or skip lines."""
+        ...
+
+    def unlogged_steps(self, event: Event, state: Any, /) -> Iterable[SpecStep]:
+        """Return the steps that may have happened before `event` without being logged."""
+        ...
+
+    def time(self, event: Event, /) -> float:
+        """Return the time of `event` in seconds."""
+        ...
+
+
+ExpectedFields: TypeAlias = Callable[[Event, Any], Mapping[str, Any]]
+UnloggedSteps: TypeAlias = Callable[[Event, Any], Iterable[SpecStep]]
+
+
+def _defined_name(mapping: TraceMapping, name: str) -> str:
+    return member_name(mapping, name, MAPPING_OLD_NAMES[name])
+
+
+def missing_members(mapping: TraceMapping) -> list[str]:
+    """Return the required members that `mapping` lacks."""
+    return [
+        name for name in ("protocol", "steps", _defined_name(mapping, "expected_fields")) if not hasattr(mapping, name)
+    ]
+
+
+def get_expected_fields(mapping: TraceMapping) -> ExpectedFields:
+    method: ExpectedFields = getattr(mapping, _defined_name(mapping, "expected_fields"))
+    return method
+
+
+def get_unlogged_steps(mapping: TraceMapping) -> UnloggedSteps:
+    return getattr(mapping, _defined_name(mapping, "unlogged_steps"), lambda _event, _state: ())
+
+
+def get_for_events(mapping: TraceMapping) -> Callable[[Sequence[Event]], TraceMapping] | None:
+    return getattr(mapping, _defined_name(mapping, "for_events"), None)
+
+
+def is_independent(mapping: TraceMapping) -> bool:
+    return bool(getattr(mapping, _defined_name(mapping, "independent"), False))
+
+
+def get_run_of(mapping: TraceMapping) -> Callable[[Event], Any] | None:
+    return getattr(mapping, "run_of", None)
+
+
+def get_read(mapping: TraceMapping) -> Callable[[Iterable[Event]], Iterable[Event]] | None:
+    return getattr(mapping, "read", None)
+
+
+def get_time(mapping: TraceMapping) -> Callable[[Event], float] | None:
+    return getattr(mapping, "time", None)
+
+
+def for_first_event(mapping: TraceMapping, event: Event) -> TraceMapping:
+    """Return the mapping for a log whose first event is `event`."""
+    configured: TraceMapping = getattr(mapping, "starting", lambda _: mapping)(event)
+    return configured
+
+
+def open_log(mapping: LogMap, events: Iterable[Event]) -> tuple[LogMap, Iterator[Event]]:
+    """Return the mapping configured for a log, and the log's preprocessed events."""
+    found, (read,) = open_logs(mapping, [events])
     return found, read
 
 
-def opened_together(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap, list[Iterator[Event]]]:
-    """The same for several logs; the first one that has an event says how the program was set up."""
+def open_logs(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap, list[Iterator[Event]]]:
+    """Return the mapping configured for several logs, and their preprocessed events. The first nonempty log configures it."""
     begun = [(next(log, None), log) for log in map(iter, logs)]
     first = next((event for event, _ in begun if event is not None), None)
     if first is not None:
-        mapping = getattr(mapping, "starting", lambda _: mapping)(first)
+        mapping = for_first_event(mapping, first)
     whole: list[Iterable[Event]] = [log if event is None else chain([event], log) for event, log in begun]
-    if hasattr(mapping, "knowing"):
+    if (for_events := get_for_events(mapping)) is not None:
         whole = [list(log) for log in whole]
-        mapping = mapping.knowing(list(chain.from_iterable(whole)))
-    read = getattr(mapping, "read", iter)
+        mapping = for_events(list(chain.from_iterable(whole)))
+    read = get_read(mapping) or iter
     return mapping, [iter(read(log)) for log in whole]

@@ -1,7 +1,8 @@
-"""How much a log tells: it is changed in one place at a time, and that should be noticed.
+"""Mutation testing of a log, which measures how tightly trace validation constrains it.
 
-A change after which the protocol may be in the same states as before is none: two events that have nothing to do with each other may come in
-either order. Another one that is not noticed makes another behaviour, or the log does not tell what it should.
+Each mutation changes the log in one place, and validation should reject the result. Mutations that lead to the same set
+of states, such as swapping two independent events, are skipped. An undetected mutation either is another valid behavior
+or shows that the log records too little.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from .validate import Validator, begun
 
 
 class LogMutation(NamedTuple):
-    """Some events of a log, in words, and what stands in their place."""
+    """A mutation: its description, the original events, and their replacement."""
 
     what: str
     before: Sequence[Event]
@@ -24,58 +25,60 @@ class LogMutation(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Power:
-    """What came of changing a log.
+class MutationResult:
+    """The result of mutation testing.
 
     Attributes:
-        noticed: after how many changes it was no behaviour.
-        missed: the others, in words.
+        noticed: The number of mutations that validation rejected.
+        missed: The descriptions of the other mutations.
     """
 
     noticed: int
     missed: tuple[str, ...]
 
 
-def power(mapping: LogMap, events: Sequence[Event], *, count: int, seed: int = 0) -> Power:
-    """Change a log that is a behaviour in so many places, or in all of them if there are fewer."""
-    rng = Random(seed)  # noqa: S311  # no secret
+def run_mutations(mapping: LogMap, events: Sequence[Event], *, count: int, seed: int = 0) -> MutationResult:
+    """Mutate a valid log at `count` random positions, or at all positions if there are fewer."""
+    rng = Random(seed)  # noqa: S311  # noqa: S311  # not used for security
     places = set(rng.sample(range(len(events)), min(count, len(events))))
     validator = begun(mapping)
     noticed, missed = 0, []
     for place, event in enumerate(events):
-        changes = list(_changes(validator, events, place)) if place in places else []
-        if changes:
-            change = rng.choice(changes)
-            if _is_noticed(validator, change, events[place + len(change.before) :]):
+        mutations = list(_mutations(validator, events, place)) if place in places else []
+        if mutations:
+            mutation = rng.choice(mutations)
+            if _is_noticed(validator, mutation, events[place + len(mutation.before) :]):
                 noticed += 1
             else:
-                missed.append(change.what)
+                missed.append(mutation.what)
         validator.follow(event)
-    return Power(noticed, tuple(missed))
+    return MutationResult(noticed, tuple(missed))
 
 
-def _is_noticed(validator: Validator, change: LogMutation, rest: Sequence[Event]) -> bool:
-    return not all(map(validator.fork().follow, [*change.after, *rest]))
+def _is_noticed(validator: Validator, mutation: LogMutation, rest: Sequence[Event]) -> bool:
+    return not all(map(validator.fork().follow, [*mutation.after, *rest]))
 
 
-def _changes(validator: Validator, events: Sequence[Event], place: int) -> Iterator[LogMutation]:
-    """What can be changed at an event so that it makes a difference, if only that it is no behaviour any more."""
+def _mutations(validator: Validator, events: Sequence[Event], place: int) -> Iterator[LogMutation]:
+    """Return the mutations at `place` that change the set of possible states, possibly to the empty set."""
     event, number = events[place], place + 1
-    found = [LogMutation(f"event {number:,} twice", [event], [event, event])]
-    if place + 1 < len(events):  # a log without its end is a behaviour, too
+    found = [LogMutation(f"event {number:,} duplicated", [event], [event, event])]
+    if place + 1 < len(events):  # a prefix of a valid log is also valid
         both = [event, events[place + 1]]
-        found.append(LogMutation(f"event {number:,} left out", [event], []))
-        found.append(LogMutation(f"events {number:,} and {number + 1:,} in the other order", both, both[::-1]))
-    shown = validator.mapping.shown(event, next(iter(validator.states)))
+        found.append(LogMutation(f"event {number:,} removed", [event], []))
+        found.append(LogMutation(f"events {number:,} and {number + 1:,} swapped", both, both[::-1]))
+    expected = validator.expected_fields(event, next(iter(validator.states)))
     found += [
-        LogMutation(f"{name} of event {number:,} one higher", [event], [{**event, name: event[name] + 1}])
-        for name in shown
+        LogMutation(f"{name} of event {number:,} incremented", [event], [{**event, name: event[name] + 1}])
+        for name in expected
         if type(event.get(name)) is int
     ]
-    return (change for change in found if _leads_to(validator, change.before) != _leads_to(validator, change.after))
+    return (
+        mutation for mutation in found if _leads_to(validator, mutation.before) != _leads_to(validator, mutation.after)
+    )
 
 
 def _leads_to(validator: Validator, events: Sequence[Event]) -> set[object]:
-    """The states that the protocol may be in after these events; none where they cannot happen."""
+    """Return the possible states after `events`, or an empty set if they are rejected."""
     fork = validator.fork()
     return set(fork.states) if all(map(fork.follow, events)) else set()

@@ -1,6 +1,7 @@
-"""Which states of a protocol logs came through, and the nearest one that they never did.
+"""Specification coverage: the protocol states that logs reached, and the nearest state that they did not reach.
 
-Terms and logs grow without end, so that nearly every state of a long run is new. States count as one where their `outline` is the same.
+Terms and logs grow without bound, so almost every state of a long run is new. States are therefore counted by their
+`outline`.
 """
 
 from __future__ import annotations
@@ -14,29 +15,29 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 from ...specs.protocols.rules import rules_of
-from ...specs.protocols.values import told
+from ...specs.protocols.values import format_value
 from ..exploration import explore
-from .mapping import Event, LogMap, opened
+from .mapping import Event, LogMap, get_run_of, open_log
 from .runs import runs_in
 from .validate import begun, validate, witness
 
-NEAR: Final = 5_000
-"""So many states are near the first one."""
+NEAR_STATES_MAX: Final = 5_000
+"""The number of states nearest to the initial state that coverage is measured against."""
 
 PLACE: Final = "place in the log"
-"""A field that events are given here, since a map may join them and leave some out."""
+"""The field that carries an event's original position, since a mapping may merge or skip events."""
 
-_told: Final = lru_cache(maxsize=1 << 12)(told)
+_format_outline: Final = lru_cache(maxsize=1 << 12)(format_value)
 
 
 class Arrival(NamedTuple):
-    """A log has come to a state.
+    """The first time that an action led to a state outline in a log.
 
     Attributes:
-        state: its outline, as text, which is the same in every process.
-        step: the name of the action that led there; "" for the first state.
-        place: of the event that stands for that step, from 0; None where there is none.
-        times: how often such a step led to such a state.
+        state: The outline as text, which is the same in every process.
+        step: The name of the action, or "" for the initial state.
+        place: The index of the corresponding event, or None if there is none.
+        times: How often this action led to this outline.
     """
 
     state: str
@@ -46,13 +47,14 @@ class Arrival(NamedTuple):
 
 
 class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
-    """How much of a protocol was seen; states are counted by their outlines.
+    """The coverage of a protocol, counted in state outlines.
 
     Attributes:
-        protocol: its name.
-        reached: how many states.
-        near, near_reached: how many are near the first one, and how many of these were reached.
-        nearest: the fewest steps to one that was not; None: all that are near were.
+        protocol: The name of the protocol.
+        reached: The number of outlines reached.
+        near: The number of outlines near the initial state.
+        near_reached: The number of those that were reached.
+        nearest: A shortest run to an unreached outline, or None if all near ones were reached.
     """
 
     protocol: str
@@ -63,16 +65,18 @@ class StatesReached(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def came_through(mapping: LogMap, events: Iterable[Event]) -> list[Arrival]:
-    """The first time that each kind of step led to each kind of state, as far as a log can be followed."""
+    """Return the first occurrence of each pair of an action and a state outline, in the valid prefix of a log."""
     placed = ({**event, PLACE: place} for place, event in enumerate(events))
-    logs = [run[""] for run in runs_in(mapping, {"": placed}).values()] if hasattr(mapping, "run_of") else [placed]
+    logs = [run[""] for run in runs_in(mapping, {"": placed}).values()] if get_run_of(mapping) else [placed]
     found: dict[tuple[Hashable, str], int | None] = {}
     times: Counter[tuple[Hashable, str]] = Counter()
     for log in logs:
-        for outline, step, place in _arrivals(*opened(mapping, log)):
+        for outline, step, place in _arrivals(*open_log(mapping, log)):
             found.setdefault((outline, step), place)
             times[outline, step] += 1
-    return [Arrival(_told(outline), step, place, times[outline, step]) for (outline, step), place in found.items()]
+    return [
+        Arrival(_format_outline(outline), step, place, times[outline, step]) for (outline, step), place in found.items()
+    ]
 
 
 def _arrivals(mapping: LogMap, events: Iterable[Event]) -> Iterator[tuple[Hashable, str, int | None]]:
@@ -87,18 +91,18 @@ def _arrivals(mapping: LogMap, events: Iterable[Event]) -> Iterator[tuple[Hashab
 
 
 def states_reached(protocol: Any, reached: Collection[str]) -> StatesReached:
-    """These outlines, held against those of the states that the fewest steps of a protocol lead to."""
+    """Compare the outlines in `reached` with those nearest to the protocol's initial state."""
     rules, outline, near = rules_of(protocol), _outline_of(protocol), set[str]()
 
     def is_noted(state: Any) -> bool:
-        near.add(_told(outline(state)))
+        near.add(_format_outline(outline(state)))
         return True
 
     def is_reached(state: Any) -> bool:
-        return _told(outline(state)) in reached
+        return _format_outline(outline(state)) in reached
 
-    explore(replace(rules, invariants={"noted": is_noted}), states_max=NEAR)
-    run = explore(replace(rules, invariants={"reached": is_reached}), states_max=NEAR).run
+    explore(replace(rules, invariants={"noted": is_noted}), states_max=NEAR_STATES_MAX)
+    run = explore(replace(rules, invariants={"reached": is_reached}), states_max=NEAR_STATES_MAX).run
     return StatesReached(
         protocol=type(protocol).__name__,
         reached=len(reached),

@@ -1,4 +1,4 @@
-"""Asks of a run of upheld whether what its nodes noted is a behaviour of a protocol."""
+"""A checker that validates the trace of a simulated run against a protocol."""
 
 from __future__ import annotations
 
@@ -6,26 +6,28 @@ from dataclasses import dataclass
 
 from ...histories.evidence import Evidence
 from ..verdict import Verdict
-from .judge import judged
 from .logs import notes
-from .mapping import LogMap, opened
-from .runs import judged_apart
+from .mapping import LogMap, get_run_of, open_log
+from .runs import check_each_run
 from .validate import validate
+from .verdicts import trace_verdict
+
+__all__ = ["Refines"]
 
 
 @dataclass(frozen=True)
 class Refines:
-    """Upheld where the trace can be followed to its end.
+    """A checker that upholds a run if its trace is a behavior of the protocol.
 
     Attributes:
-        mapping: what a note stands for.
+        mapping: The trace mapping from the nodes' notes to the protocol's steps.
     """
 
     mapping: LogMap
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Each run by itself, where the map tells several apart."""
+        """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""
         events = notes(evidence.trace)
-        if hasattr(self.mapping, "run_of"):
-            return judged_apart(self.mapping, {"trace": events})
-        return judged(validate(*opened(self.mapping, events)))
+        if get_run_of(self.mapping) is not None:
+            return check_each_run(self.mapping, {"trace": events})
+        return trace_verdict(validate(*open_log(self.mapping, events)))

@@ -1,7 +1,9 @@
-"""Follows a log with all states that the protocol may be in; there are several where the log does not tell everything.
+"""Trace validation by tracking the set of states that the protocol may be in.
 
-An event leads from each of them to those that its steps come to, and that show what it shows. Where there is none, steps that nobody
-logs are tried first, as few as possible. The log is rejected where nothing leads on.
+An event leads from each state to the results of its steps that agree with the event's fields. If there are none,
+unlogged steps are inserted breadth first, as few as possible. The log is rejected when no state remains.
+
+Cost: linear in the events times the possible states, of which there are at most `STATES_MAX`.
 """
 
 from __future__ import annotations
@@ -15,33 +17,41 @@ from typing import Any, Final, TypeAlias
 from msgspec import Struct, structs
 
 from ...specs.protocols.rules import Rules, SpecStep, rules_of
-from .growing import grown_from
-from .mapping import Event, LogMap, Way
+from .growing_set import grown_from
+from .mapping import (
+    Event,
+    ExpectedFields,
+    Interpretation,
+    LogMap,
+    UnloggedSteps,
+    get_expected_fields,
+    get_unlogged_steps,
+)
 
-SILENT_MAX: Final = 12
-"""No more steps that nobody logged are tried in a row."""
+UNLOGGED_STEPS_MAX: Final = 12
+"""The most consecutive unlogged steps that are tried."""
 
 STATES_MAX: Final = 5_000
-"""Where more states are possible at a time, a log says too little."""
+"""The most states that may be possible at once. With more, the log records too little."""
 
 Trail: TypeAlias = "tuple[Trail, tuple[SpecStep, ...]] | None"
-"""The steps of the last event, those before it that nobody logged included, behind the trail of all earlier events."""
+"""A linked list: the trail of the earlier events, and the steps of the last event including preceding unlogged steps."""
 
 _Layer: TypeAlias = "dict[Any, tuple[Trail, tuple[SpecStep, ...]]]"
-"""States between two events: the trail up to the first, and what was done since then."""
+"""The states between two events, each with its trail up to the first event and the unlogged steps since then."""
 
 _Found: TypeAlias = "dict[Any, tuple[Trail, list[str]]]"
-"""States after an event: the trail that leads there, and the fields of the event that were compared."""
+"""The states after an event, each with its trail and the names of the fields that were compared."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class End:
-    """Why a log was followed no further.
+class StopReason:
+    """The reason why validation stopped.
 
     Attributes:
-        event: as it was logged.
-        broken: the invariant that fails after it, whatever happened; "" where nothing can have happened.
-        doubt: why nobody knows; "" where the log is rejected.
+        event: The event at which it stopped.
+        broken: The invariant that is violated after every interpretation of the event, or "".
+        doubt: The reason why the result is undecided, or "" if the log is rejected.
     """
 
     event: Event
@@ -51,47 +61,50 @@ class End:
 
 @dataclass
 class Validator:
-    """A log that is being followed.
+    """The state of validation after a prefix of a log.
 
     Attributes:
-        states: those that the protocol may be in, each with a trail that leads there.
-        events: how many were followed.
-        states_most: how many states were possible at a time.
-        compared: how often each field of the log was as the protocol says.
-        end: why it went no further.
+        expected_fields: The mapping's method of that name.
+        unlogged_steps: The mapping's method of that name.
+        states: The states that the protocol may be in, each with a trail that leads to it.
+        events: The number of events accepted.
+        states_most: The largest number of states that were possible at once.
+        compared: How often each field was compared and matched.
+        end: The reason why validation stopped, or None.
     """
 
     mapping: LogMap
     rules: Rules
+    expected_fields: ExpectedFields
+    unlogged_steps: UnloggedSteps
     states: Mapping[Any, Trail]
     events: int = 0
     states_most: int = 1
     compared: Counter[str] = field(default_factory=Counter)
-    end: End | None = None
+    end: StopReason | None = None
 
     def __post_init__(self) -> None:
         self._rules = {action.name: action.rule for action in self.rules.actions}
-        self._silent = getattr(self.mapping, "silent", _nothing)
 
     def fork(self) -> Validator:
-        """The same place in the log, to go on from in another way."""
+        """Return a copy that can continue with different events."""
         return replace(self, compared=Counter(self.compared))
 
     def follow(self, event: Event) -> bool:
-        """Take one more event; answers whether it can have happened."""
+        """Consume one event, and return whether it was accepted."""
         layer: _Layer = {state: (trail, ()) for state, trail in self.states.items()}
         known = set(layer)
-        for _ in range(SILENT_MAX + 1):
+        for _ in range(UNLOGGED_STEPS_MAX + 1):
             if found := self._after(event, layer):
                 return self._enter(event, found)
-            layer = {state: way for state, way in self._silently(event, layer) if state not in known}
+            layer = {state: way for state, way in self._after_unlogged(event, layer) if state not in known}
             known.update(layer)
             if not layer:
                 return self._stop(event)
-        return self._stop(event, doubt=f"more than {SILENT_MAX} steps that nobody logged may have been taken in a row")
+        return self._stop(event, doubt=f"more than {UNLOGGED_STEPS_MAX} consecutive unlogged steps may have been taken")
 
     def taken(self, state: Any, steps: Iterable[SpecStep]) -> Any:
-        """The state that steps lead to; None where one of them is not possible."""
+        """Return the state after `steps`, or None if one of them is not enabled."""
         for each in steps:
             state = self._rules[each.action](state, *each.chosen)
             if state is None:
@@ -109,37 +122,37 @@ class Validator:
         return found
 
     def _agreeing(self, event: Event, state: Any) -> list[str] | None:
-        """The fields of the event that the protocol speaks of; None where one is not as it says in this state."""
+        """Return the names of the compared fields, or None if one does not match `state`."""
         fields = []
-        for name, value in self.mapping.shown(event, state).items():
+        for name, value in self.expected_fields(event, state).items():
             if name in event:
                 if event[name] != value:
                     return None
                 fields.append(name)
         return fields
 
-    def _silently(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[SpecStep, ...]]]]:
+    def _after_unlogged(self, event: Event, layer: _Layer) -> Iterator[tuple[Any, tuple[Trail, tuple[SpecStep, ...]]]]:
         for state, (trail, done) in layer.items():
-            for each in self._silent(event, state):
+            for each in self.unlogged_steps(event, state):
                 after = self.taken(state, (each,))
                 if after is not None:
                     yield after, (trail, (*done, each))
 
     def _enter(self, event: Event, found: _Found) -> bool:
-        """Go on from these states, but for those in which an invariant fails."""
-        right = {state: trail for state, (trail, _) in found.items() if not self._broken_in(state)}
-        if not right:
+        """Advance to the states in `found` that satisfy the invariants."""
+        valid = {state: trail for state, (trail, _) in found.items() if not self._broken_in(state)}
+        if not valid:
             return self._stop(event, broken=self._broken_in(next(iter(found))))
-        if len(right) > STATES_MAX:
+        if len(valid) > STATES_MAX:
             return self._stop(event, doubt=f"the protocol may be in more than {STATES_MAX:,} states; log more")
         self.events += 1
-        self.states, self.states_most = right, max(self.states_most, len(right))
-        for name in found[next(iter(right))][1]:
+        self.states, self.states_most = valid, max(self.states_most, len(valid))
+        for name in found[next(iter(valid))][1]:
             self.compared[name] += 1
         return True
 
     def _broken_in(self, state: Any) -> str:
-        if self.events and state in self.states:  # it was asked after the event before
+        if self.events and state in self.states:  # already checked after the previous event
             return ""
         for name, holds in self.rules.invariants.items():
             if not holds(state):
@@ -147,23 +160,23 @@ class Validator:
         return ""
 
     def _stop(self, event: Event, **why: str) -> bool:
-        self.end = End(event=event, **why)
+        self.end = StopReason(event=event, **why)
         return False
 
 
 def begun(mapping: LogMap) -> Validator:
-    """Before the first event of a log."""
+    """Return a validator at the start of a log."""
     rules = rules_of(mapping.protocol)
     first, messages = rules.initial, getattr(rules.initial, "messages", None)
-    if isinstance(first, Struct) and isinstance(messages, frozenset):  # there will be many
+    if isinstance(first, Struct) and isinstance(messages, frozenset):  # the set of messages will grow large
         first = structs.replace(first, messages=grown_from(messages))
-    return Validator(mapping, rules, {first: None})
+    return Validator(mapping, rules, get_expected_fields(mapping), get_unlogged_steps(mapping), {first: None})
 
 
 def validate(mapping: LogMap, events: Iterable[Event]) -> Validator:
-    """Follow a log to its end, or to where it can be followed no further.
+    """Validate events until the log ends or one is rejected.
 
-    No garbage is looked for meanwhile: each search would go through the whole trail, which only grows.
+    Garbage collection is disabled meanwhile, because each collection would traverse the ever-growing trail.
     """
     validator, was_collecting = begun(mapping), gc.isenabled()
     gc.disable()
@@ -177,13 +190,12 @@ def validate(mapping: LogMap, events: Iterable[Event]) -> Validator:
     return validator
 
 
-def steps_of(way: Way) -> tuple[SpecStep, ...]:
-    """The steps that are meant: one, or several."""
+def steps_of(way: Interpretation) -> tuple[SpecStep, ...]:
     return (way,) if isinstance(way, SpecStep) else tuple(way)
 
 
 def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
-    """For each event, the steps that led to it."""
+    """Return the steps of each event in a trail."""
     found = []
     while trail is not None:
         trail, steps = trail
@@ -191,18 +203,15 @@ def witness(trail: Trail) -> tuple[tuple[SpecStep, ...], ...]:
     return tuple(reversed(found))
 
 
-def proves(mapping: LogMap, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
-    """Whether a log is a behaviour because of these steps for each of its events: taken one by one, without any search."""
+def verify_witness(mapping: LogMap, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
+    """Verify a witness without a search: replay the steps of each event and compare its fields."""
     protocol, state = mapping.protocol, mapping.protocol.initial()
+    expected_fields = get_expected_fields(mapping)
     for event, ways in zip(events, steps, strict=True):
         for each in ways:
             state = getattr(protocol, each.action)(state, *each.chosen)
             if state is None:
                 return False
-        if any(event.get(name, value) != value for name, value in mapping.shown(event, state).items()):
+        if any(event.get(name, value) != value for name, value in expected_fields(event, state).items()):
             return False
     return True
-
-
-def _nothing(_event: Event, _state: Any) -> tuple[SpecStep, ...]:
-    return ()

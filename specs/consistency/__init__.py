@@ -1,1 +1,1 @@
-"""The lattice of consistency models, as data: axioms, anomalies, models, and what follows from what."""
+"""The lattice of consistency models as data: axioms, anomalies, models and implications."""

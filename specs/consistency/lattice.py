@@ -1,6 +1,7 @@
-"""The order of the consistency models: what implies what, and what one verdict says about the others.
+"""The implication order of consistency models, and the propagation of verdicts along it.
 
-A history that refutes a model refutes every stronger one; what upholds a model upholds every weaker one.
+A history that violates a model violates every stronger one. A history that satisfies a model satisfies every weaker
+one.
 """
 
 from __future__ import annotations
@@ -18,22 +19,18 @@ Word: TypeAlias = Literal["upheld", "refuted"]
 
 
 class Conclusion(msgspec.Struct, frozen=True):
-    """What is known about a model: the word, and the model whose verdict says so (itself, where it was judged)."""
+    """The verdict for a model, and the model whose check implies it (the same one if it was checked directly)."""
 
     word: Word
     because: str
 
 
 class Contradiction(AssertionError):
-    """A model was upheld and a weaker one refuted: one of the checkers is wrong."""
+    """A model was upheld while a weaker one was refuted, so one of the checkers has a bug."""
 
 
 def consistency(name: str) -> Consistency:
-    """The model of that id.
-
-    Raises:
-        UsageError: there is none; the text lists those that may be meant.
-    """
+    """Return the model with the ID `name`, or raise `UsageError`."""
     if name in MODELS:
         return MODELS[name]
     raise no_such("consistency model", name, MODELS)
@@ -41,10 +38,10 @@ def consistency(name: str) -> Consistency:
 
 @cache
 def family(name: str) -> tuple[str, ...]:
-    """The model of that id alone; of no id, all models whose ids begin with that name: `causal` is all of `causal.*`.
+    """Return the ID `name` if it exists, or else all IDs in that family: `causal` stands for `causal.*`.
 
     Raises:
-        UsageError: there is none; the text lists those that may be meant.
+        UsageError: There is no such model or family.
     """
     members = tuple(each for each in MODELS if each.startswith(f"{name}."))
     return members if members and name not in MODELS else (consistency(name).id,)
@@ -52,29 +49,29 @@ def family(name: str) -> tuple[str, ...]:
 
 @cache
 def weaker(name: str) -> frozenset[str]:
-    """All models that this one implies, itself excluded."""
+    """Return the other models that `name` implies."""
     below = MODELS[name].implies
     return frozenset(below).union(*map(weaker, below))
 
 
 @cache
 def stronger(name: str) -> frozenset[str]:
-    """All models that imply this one, itself excluded."""
+    """Return the other models that imply `name`."""
     return frozenset(other for other in MODELS if name in weaker(other))
 
 
 def refuting(name: str) -> tuple[str, ...]:
-    """The kinds of anomaly that refute this model: its own, and those of all weaker ones, in the order of the lattice."""
+    """Return the anomalies that refute `name` or a weaker model, in lattice order."""
     concerned = weaker(name) | {name}
     kinds = (kind for each, model in MODELS.items() if each in concerned for kind in model.refuted_by)
     return tuple(dict.fromkeys(kinds))
 
 
 def spread(verdicts: Mapping[str, Word]) -> dict[str, Conclusion]:
-    """What these verdicts on one history say about all models, in the order of the lattice; silent where nothing follows.
+    """Return every conclusion that follows from the verdicts on one history, in lattice order.
 
     Raises:
-        Contradiction: a model is upheld, and one that it implies is refuted.
+        Contradiction: A model is upheld although one that it implies is refuted.
     """
     reach: Final = {"upheld": weaker, "refuted": stronger}
     found: dict[str, Conclusion] = {}
@@ -83,7 +80,7 @@ def spread(verdicts: Mapping[str, Word]) -> dict[str, Conclusion]:
             known = found.get(other)
             if known is not None and known.word != word:
                 raise Contradiction(
-                    f"{name} is {word}, which says that {other} is, too; but {known.because} is {known.word}: "
+                    f"{name} is {word}, which implies that {other} is too, but {known.because} is {known.word}: "
                     f"one of the two checkers is wrong, {_checker(name)} or {_checker(known.because)}"
                 )
             if known is None or other == name:
@@ -92,20 +89,19 @@ def spread(verdicts: Mapping[str, Word]) -> dict[str, Conclusion]:
 
 
 def _checker(name: str) -> str:
-    return f"that of {name} ({MODELS[name].checker or 'it has none'})"
+    return f"that of {name} ({MODELS[name].checker or 'no checker'})"
 
 
 class Frontier(msgspec.Struct, frozen=True):
-    """What a history says in short: the weakest models that it refutes, and the strongest that it upholds."""
+    """The weakest models that a history violates, and the strongest that it satisfies."""
 
     refuted: tuple[str, ...]
     upheld: tuple[str, ...]
 
 
 def frontier(conclusions: Mapping[str, Conclusion]) -> Frontier:
-    """The frontier of these conclusions."""
-    refuted = {name for name, told in conclusions.items() if told.word == "refuted"}
-    upheld = {name for name, told in conclusions.items() if told.word == "upheld"}
+    refuted = {name for name, conclusion in conclusions.items() if conclusion.word == "refuted"}
+    upheld = {name for name, conclusion in conclusions.items() if conclusion.word == "upheld"}
     return Frontier(
         refuted=tuple(name for name in MODELS if name in refuted and not weaker(name) & refuted),
         upheld=tuple(name for name in MODELS if name in upheld and not stronger(name) & upheld),

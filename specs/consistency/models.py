@@ -1,10 +1,12 @@
-"""The consistency models, from weak to strong, as data: what each promises, demands, implies, and is refuted by.
+"""The consistency models as data, from weak to strong: their guarantees, axioms, implications and anomalies.
 
-Ids are qualified, since one short name stands for several models: "causal" alone says nothing. Implications are the
-published ones, but for those that a history of a few operations refutes: causal convergence does not imply PRAM by views
-(Bouajjani et al. 2017, figure 3b), weak causal consistency does not imply the session guarantees together, and what
-says nothing of sessions (plain snapshot isolation, plain serializability) implies nothing that keeps them, read atomicity
-and causality among those.
+IDs are qualified because a short name such as "causal" has several meanings. The implications are the published ones,
+except for those that have a small counterexample:
+
+- Causal convergence does not imply PRAM defined by views (Bouajjani et al. 2017, figure 3b).
+- Weak causal consistency does not imply the conjunction of the session guarantees.
+- Plain snapshot isolation and serializability ignore sessions, so they imply no model that respects sessions, including
+  read atomicity and causality.
 """
 
 from __future__ import annotations
@@ -15,11 +17,11 @@ from typing import Final
 
 import msgspec
 
-UNIQUE: Final = "unique writes: no two of a key write the same value, nor its initial one"
-QUIET: Final = "a quiescence that is declared and checked"
-STATES: Final = "the states of replicas"
-CLOCK: Final = "one clock, or a known bound on the error of several"
-VERSIONS: Final = "a known order of versions"
+UNIQUE: Final = "unique writes: each write to a key has a distinct value, other than the initial one"
+QUIET: Final = "a declared and verified quiescent period"
+STATES: Final = "recorded replica states"
+CLOCK: Final = "one clock, or a known bound on clock error"
+VERSIONS: Final = "a known version order"
 TRANSACTIONS: Final = "transactions"
 
 BURCKHARDT: Final = "Burckhardt, Principles of Eventual Consistency, 2014"
@@ -37,15 +39,15 @@ class Consistency(msgspec.Struct, frozen=True, kw_only=True):
     """A consistency model.
 
     Attributes:
-        id: qualified, as the command line takes it.
-        words: what it promises, in a sentence.
-        axioms: the names of its axioms, besides those of the models that it implies.
-        implies: the next weaker models.
-        refuted_by: the kinds of anomaly that refute it, and none that is weaker.
-        checker: the module of `checkers` that decides it; "" where none does yet.
-        cost: of the decision, for n operations of k sessions.
-        assumes: what a history must have for it to apply.
-        source: where it is defined.
+        id: The qualified name that the command line accepts.
+        words: The guarantee, in one sentence.
+        axioms: The names of its axioms, excluding those of the models that it implies.
+        implies: The next weaker models.
+        refuted_by: The anomalies that refute this model but no weaker one.
+        checker: The module of `checkers` that checks it, or "" if there is none.
+        cost: The time to check n operations in k sessions.
+        assumes: The preconditions on a history.
+        source: The publication that defines it.
     """
 
     id: str
@@ -75,12 +77,12 @@ _by_views: Final = partial(
 _causal: Final = partial(Consistency, checker="causality.decision", cost="O(n k)", assumes=(UNIQUE,))
 _register: Final = partial(Consistency, checker="staleness", cost="O(n log n)", assumes=(UNIQUE, CLOCK))
 _isolation: Final = partial(Consistency, cost="O(n) with known versions", assumes=(TRANSACTIONS, VERSIONS))
-"""What most models of a family have in common."""
+"""Constructors with the defaults of each family of models."""
 
 CONVERGENCE: Final = (
     Consistency(
         id="eventual.visibility",
-        words="in the end every acknowledged update shows at every replica, and all read the same, which somebody has written",
+        words="every acknowledged update eventually reaches every replica, and all replicas read the same written value",
         axioms=("eventual-visibility",),
         refuted_by=("missing-update", "divergent-finals", "phantom", "duplicate"),
         checker="convergence.decision",
@@ -110,44 +112,44 @@ SESSIONS: Final = (
     ),
     _session(
         id="session.monotonic-reads",
-        words="a session never reads anything older than what it has read",
+        words="a session never reads anything older than its earlier reads",
         axioms=("return-value", "monotonic-reads"),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.monotonic-writes.weak",
-        words="a session's writes are ordered as it made them",
+        words="a session's writes are ordered in session order",
         axioms=("return-value", "monotonic-writes-weak"),
         source=f"{VIOTTI}, 3.3",
     ),
     _session(
         id="session.monotonic-writes",
-        words="a session's writes take effect in its order, everywhere",
+        words="a session's writes take effect in session order at every replica",
         axioms=("monotonic-writes",),
         implies=("session.monotonic-writes.weak",),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.writes-follow-reads.weak",
-        words="a write is ordered after all that its session had read",
+        words="a write is ordered after every write that its session had read",
         axioms=("return-value", "writes-follow-reads-weak"),
         source=f"{VIOTTI}, 3.3",
     ),
     _session(
         id="session.writes-follow-reads",
-        words="a write takes effect after all that its session had read, everywhere",
+        words="a write takes effect after every write that its session had read, at every replica",
         axioms=("writes-follow-reads",),
         implies=("session.writes-follow-reads.weak",),
         source=f"{TERRY}; {VIOTTI}, 3.3",
     ),
     _session(
         id="session.three.local",
-        words="read-your-writes, monotonic reads and monotonic writes, for each session by itself",
+        words="read-your-writes, monotonic reads and monotonic writes, for each session separately",
         source=VIOTTI,
     ),
     Consistency(
         id="session.three.global",
-        words="read-your-writes, monotonic reads and monotonic writes, with one order of writes for all",
+        words="read-your-writes, monotonic reads and monotonic writes, with one write order for all sessions",
         implies=(
             "session.three.local",
             "session.read-your-writes",
@@ -162,13 +164,13 @@ SESSIONS: Final = (
     ),
     _session(
         id="session.four.local",
-        words="all four session guarantees, for each session by itself",
+        words="all four session guarantees, for each session separately",
         implies=("session.three.local", "causal.weak"),
         source=VIOTTI,
     ),
     Consistency(
         id="fifo.slow",
-        words="each session has, for each key, one order of the writes of every session that explains its reads",
+        words="for each session and key, one order of all writes explains the session's reads",
         axioms=("key-views",),
         refuted_by=(
             "cyclic-view",
@@ -186,7 +188,7 @@ SESSIONS: Final = (
     ),
     _by_views(
         id="fifo.pram",
-        words="each session has one order of all writes, those of each session in its order, that explains its reads",
+        words="for each session, one order of all writes that respects session order explains its reads",
         axioms=("session-views",),
         implies=("fifo.slow", "session.three.local"),
         refuted_by=("cyclic-view", "view-initial-read"),
@@ -197,7 +199,7 @@ SESSIONS: Final = (
 CAUSALITY: Final = (
     _causal(
         id="causal.no-circularity",
-        words="nothing is read that was written because of the read, and nothing that nobody wrote",
+        words="every value read was written, and not as a consequence of that read",
         axioms=("no-circular-causality",),
         refuted_by=("cyclic-causality", "thin-air-read", "own-future-read", "G1a"),
         cost="O(n)",
@@ -205,7 +207,7 @@ CAUSALITY: Final = (
     ),
     _causal(
         id="causal.weak",
-        words="what a read returns is explained by its causal past",
+        words="each read is explained by its causal past",
         axioms=("causal-past",),
         implies=("causal.no-circularity",),
         refuted_by=("overwritten-initial-read", "overwritten-read", "cyclic-past", "internal-read", "G1b"),
@@ -213,7 +215,7 @@ CAUSALITY: Final = (
     ),
     _by_views(
         id="causal.memory",
-        words="what all reads of a session return is explained by one order of its causal past",
+        words="all reads of a session are explained by one order of its causal past",
         axioms=("causal-views",),
         implies=("fifo.pram", "session.four.local"),
         refuted_by=("cyclic-view", "view-initial-read"),
@@ -221,7 +223,7 @@ CAUSALITY: Final = (
     ),
     _causal(
         id="causal.convergence",
-        words="what reads return is explained by their causal past and one order of all writes",
+        words="reads are explained by their causal past and one order of all writes",
         axioms=("causal-visibility", "causal-arbitration"),
         implies=("causal.weak", "session.three.global", "session.writes-follow-reads"),
         refuted_by=("cyclic-arbitration",),
@@ -229,7 +231,7 @@ CAUSALITY: Final = (
     ),
     _causal(
         id="causal.real-time",
-        words="causal convergence, and what returned before another began is arbitrated before it",
+        words="causal convergence, and the arbitration order respects real time",
         axioms=("real-time",),
         implies=("causal.convergence",),
         refuted_by=("cyclic-time",),
@@ -239,12 +241,12 @@ CAUSALITY: Final = (
 )
 
 ODD_READS: Final = ("thin-air-read", "own-future-read", "G1a", "internal-read", "G1b")
-"""The anomalies of reads that no write of another operation explains."""
+"""The anomalies of reads that no other operation's write explains."""
 
 REGISTERS: Final = (
     _register(
         id="register.safe",
-        words="a read that overlaps no write returns the last one",
+        words="a read that overlaps no write returns the last write",
         refuted_by=("stale-read", "future-read", *ODD_READS),
         source=LAMPORT,
     ),
@@ -256,7 +258,7 @@ REGISTERS: Final = (
     ),
     _register(
         id="register.t-visible",
-        words="a read returns the last write that it sees, in real time, and sees all that returned some bounded time before",
+        words="a read returns the latest write that it sees, and sees every write that completed a bounded time earlier",
         axioms=("return-value", "timed-visibility", "real-time"),
         refuted_by=("overwritten-initial-read", "overwritten-read", "cyclic-arbitration", "future-read", *ODD_READS),
         cost="O(n log n) for each bound tried, at most 62",
@@ -266,39 +268,39 @@ REGISTERS: Final = (
         id="register.k-atomic",
         words="a read returns one of the last k writes, in one order that respects real time",
         refuted_by=("zone-overlap", "future-read", *ODD_READS),
-        cost="O(n log n) for k = 1, O(n c) for k = 2 and c writes at once, exponential at worst for more",
+        cost="O(n log n) for k = 1, O(n c) for k = 2 and c concurrent writes, exponential at worst for more",
         source="Aiyer, Alvisi and Bazzi, On the Availability of Non-strict Quorum Systems, 2005",
     ),
     _register(
         id="register.delta-atomic",
-        words="reads are those of a linearizable register some bounded time ago",
+        words="reads are those of a linearizable register a bounded time ago",
         refuted_by=("zone-overlap", "future-read", *ODD_READS),
         cost="O(n log n) for each bound tried, at most 62",
         source="Golab, Li and Shah, Analyzing Consistency Properties for Fun and Profit, 2011",
     ),
     Consistency(
         id="sequential.per-key",
-        words="for each key there is one order of all operations that keeps sessions",
+        words="for each key there is one order of all operations that respects session order",
         implies=("fifo.slow",),
         refuted_by=("no-single-order",),
         checker="sequential.decision",
-        cost="near-linear while the order of writes is about that in time",
+        cost="near-linear while the write order is close to real-time order",
         assumes=(UNIQUE,),
         source="Goodman, Cache Consistency and Sequential Consistency, 1989",
     ),
     Consistency(
         id="sequential",
-        words="there is one order of all operations that keeps sessions",
+        words="there is one order of all operations that respects session order",
         axioms=("session-order", "single-order"),
         implies=("sequential.per-key", "causal.memory", "causal.convergence"),
         checker="sequential.decision",
-        cost="NP-complete; near-linear while the order of writes is about that in time",
+        cost="NP-complete; near-linear while the write order is close to real-time order",
         assumes=(UNIQUE,),
         source="Lamport, How to Make a Multiprocessor Computer That Correctly Executes Multiprocess Programs, 1979",
     ),
     Consistency(
         id="linearizable",
-        words="there is one order of all operations that keeps real time",
+        words="there is one order of all operations that respects real time",
         axioms=("real-time", "single-order"),
         implies=(
             "sequential",
@@ -326,7 +328,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.read-committed",
-        words="transactions read only what was committed",
+        words="transactions read only committed values",
         axioms=("committed-reads",),
         implies=("isolation.read-uncommitted",),
         refuted_by=("G1a", "G1b", "G1c"),
@@ -335,7 +337,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.read-committed.monotonic",
-        words="within a transaction, what was read from another one stays visible",
+        words="once a transaction has read from another, that one's writes stay visible to it",
         implies=("isolation.read-committed",),
         refuted_by=("non-monotonic-read",),
         cost="O(n^1.5)",
@@ -344,7 +346,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.cursor-stability",
-        words="what a cursor stands on is not overwritten under it",
+        words="the item under a cursor is not overwritten concurrently",
         implies=("isolation.read-committed",),
         refuted_by=("lost-update",),
         cost="O(n)",
@@ -352,7 +354,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.read-atomic",
-        words="a transaction sees all of another one, or nothing",
+        words="a transaction sees all or none of another transaction's writes",
         axioms=("external-reads",),
         implies=("isolation.read-committed.monotonic",),
         refuted_by=("fractured-read",),
@@ -380,7 +382,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.consistent-view",
-        words="a transaction never sees another's effect and misses something that the other rests on",
+        words="a transaction that sees another also sees everything that the other depends on",
         implies=("isolation.cursor-stability",),
         refuted_by=("G-single",),
         cost="O(n)",
@@ -414,7 +416,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.snapshot.strong-session",
-        words="snapshot isolation, whose snapshots hold what the session did before",
+        words="snapshot isolation in which a snapshot includes the session's earlier transactions",
         axioms=("session-order",),
         implies=("isolation.snapshot", "isolation.snapshot.parallel", "isolation.prefix"),
         refuted_by=("G-nonadjacent-session",),
@@ -422,7 +424,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.snapshot.strong",
-        words="snapshot isolation, whose snapshots hold all that was committed before",
+        words="snapshot isolation in which a snapshot includes all earlier commits",
         axioms=("real-time",),
         implies=("isolation.snapshot.strong-session",),
         refuted_by=("G2-realtime",),
@@ -431,7 +433,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.repeatable-read",
-        words="serializable, but for predicates",
+        words="serializable, except for predicate reads",
         implies=("isolation.cursor-stability",),
         refuted_by=("G2-item",),
         cost="O(n) with known versions, NP-complete without",
@@ -439,7 +441,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.update-serializable",
-        words="the transactions that write are serializable, and each that only reads fits in, by itself",
+        words="the update transactions are serializable together with any one read-only transaction",
         implies=("isolation.consistent-view",),
         refuted_by=("G-single",),
         source=f"{ADYA}, PL-3U",
@@ -455,7 +457,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.serializable.strong-session",
-        words="there is one order of all transactions that keeps sessions",
+        words="there is one order of all transactions that respects session order",
         axioms=("session-order",),
         implies=("isolation.serializable", "isolation.snapshot.strong-session", "sequential"),
         refuted_by=("G2-session",),
@@ -464,7 +466,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.serializable.strict",
-        words="there is one order of all transactions that keeps real time",
+        words="there is one order of all transactions that respects real time",
         axioms=("real-time",),
         implies=("isolation.serializable.strong-session", "isolation.snapshot.strong", "linearizable"),
         refuted_by=("G2-realtime",),
@@ -477,4 +479,4 @@ ISOLATION: Final = (
 MODELS: Final[Mapping[str, Consistency]] = {
     model.id: model for model in (*CONVERGENCE, *SESSIONS, *CAUSALITY, *REGISTERS, *ISOLATION)
 }
-"""Every consistency model by id; weaker ones first within each family."""
+"""The consistency models by ID, with the weaker ones first in each family."""

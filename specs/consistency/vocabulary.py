@@ -1,9 +1,9 @@
-"""What consistency models demand, in the one vocabulary that all of them share, and the anomalies that they forbid.
+"""The axioms of consistency models, and the anomalies that violate them.
 
 An abstract execution of a history (Burckhardt, "Principles of Eventual Consistency", 2014, chapter 3; Viotti and Vukolic,
 "Consistency in Non-Transactional Distributed Storage Systems", 2016) adds two relations to what clients saw: *visibility*,
-who saw whose effect, and *arbitration*, one total order that settles conflicts. A model is a set of demands on them.
-In formulas `so` is the order of a session, `rb` is returned-before, `vis` visibility, `ar` arbitration, `;` composition, and
+which operations observe which, and *arbitration*, a total order that resolves conflicts. A model is a set of axioms on them.
+In formulas `so` is session order, `rb` is returned-before, `vis` visibility, `ar` arbitration, `;` composition, and
 `|w->r` keeps the pairs from a write to a read. `hb` is the transitive closure of so and vis.
 """
 
@@ -16,12 +16,12 @@ import msgspec
 
 
 class Axiom(msgspec.Struct, frozen=True):
-    """One demand.
+    """One axiom of a consistency model.
 
     Attributes:
-        name: in kebab case.
-        formula: over so, rb, vis, ar and hb.
-        words: the same in a sentence.
+        name: The name, in kebab case.
+        formula: The axiom as a formula over so, rb, vis, ar and hb.
+        words: The axiom as a sentence.
     """
 
     name: str
@@ -35,55 +35,55 @@ AXIOMS: Final[Mapping[str, Axiom]] = {
         Axiom(
             "return-value",
             "r returns the ar-last write in vis^-1(r)",
-            "a read returns the last write, in the order of arbitration, of those that it sees; without one, the initial value",
+            "a read returns the last visible write in arbitration order, or else the initial value",
         ),
         Axiom("eventual-visibility", "finitely many r with not (w vis r)", "every write is seen by all but finitely many reads"),
         Axiom("no-circular-causality", "hb is acyclic", "nothing is its own cause"),
         Axiom("strong-convergence", "same vis^-1 of updates => same state", "replicas that have the same updates have the same state"),
         Axiom("read-your-writes", "so|w->r in vis", "a session sees what it has written"),
-        Axiom("monotonic-reads", "vis ; so|r->r in vis", "what a session has seen, it goes on seeing"),
+        Axiom("monotonic-reads", "vis ; so|r->r in vis", "a write that a session has seen stays visible to it"),
         Axiom("monotonic-writes-weak", "so|w->w in ar", "a session's writes are arbitrated in its order"),
         Axiom(
             "monotonic-writes",
             "so|w->w in ar, and so|w->w ; vis in vis",
-            "a session's writes are arbitrated in its order, and whoever sees one sees those before it",
+            "a session's writes are arbitrated in its order, and a read that sees one also sees the earlier ones",
         ),
-        Axiom("writes-follow-reads-weak", "vis ; so|r->w in ar", "a write is arbitrated after all that its session had seen"),
+        Axiom("writes-follow-reads-weak", "vis ; so|r->w in ar", "a write is arbitrated after every write that its session had seen"),
         Axiom(
             "writes-follow-reads",
             "vis ; so|r->w in ar, and vis ; so|r->w ; vis in vis",
-            "a write is arbitrated after all that its session had seen, and whoever sees it sees that, too",
+            "a write is arbitrated after every write that its session had seen, and a read that sees it also sees those",
         ),
-        Axiom("causal-visibility", "hb in vis", "whoever sees an operation sees its causes"),
+        Axiom("causal-visibility", "hb in vis", "an operation that sees another also sees its causes"),
         Axiom("causal-arbitration", "hb in ar", "causes are arbitrated before their effects"),
         Axiom("session-views", "for each session a legal order of all writes and its own reads, respecting so", "each session has one legal order of all writes and its own reads"),
         Axiom("key-views", "session-views, for each key by itself", "each session has, for each key, one legal order of all writes and its own reads"),
-        Axiom("causal-views", "for each session a legal order of its causal past, respecting hb", "each session has one legal order of all that it may know of, which respects causes"),
+        Axiom("causal-views", "for each session a legal order of its causal past, respecting hb", "each session has one legal order of its causal past that respects causality"),
         Axiom("causal-past", "for each r a legal order of its causal past, in which only r returns anything", "the past of each read, taken by itself, explains what it returned"),
-        Axiom("timed-visibility", "a returned d before b began => a vis b", "what was done some time ago is seen"),
-        Axiom("real-time", "rb in ar", "what returned before another began comes before it"),
-        Axiom("single-order", "vis = ar", "there is one order, and everybody sees all that comes before"),
-        Axiom("prefix", "ar ; vis in vis", "whoever sees a transaction sees all that is arbitrated before it"),
+        Axiom("timed-visibility", "a returned d before b began => a vis b", "an operation that completed long enough ago is visible"),
+        Axiom("real-time", "rb in ar", "an operation that completed before another was invoked is ordered first"),
+        Axiom("single-order", "vis = ar", "there is one order, and each operation sees all earlier ones"),
+        Axiom("prefix", "ar ; vis in vis", "a transaction that sees another also sees all that are arbitrated before it"),
         Axiom("no-conflict", "two writers of a key are ordered by vis", "of two transactions that write the same key, one saw the other"),
         Axiom("external-reads", "return-value, for transactions", "a transaction reads from one snapshot: all of another transaction, or nothing of it"),
         Axiom("session-order", "so in vis", "a transaction sees what its session did before"),
         Axiom("committed-reads", "no read from an aborted or intermediate write", "only final writes of committed transactions are read"),
     )
 }  # fmt: skip
-"""Every axiom by name."""
+"""The axioms by name."""
 
 
-# --- what histories show that models forbid; checkers name their anomalies by these
+# --- anomalies; checkers use these names
 
 
 class AnomalyKind(msgspec.Struct, frozen=True):
     """A kind of anomaly.
 
     Attributes:
-        name: in kebab case.
-        shape: what a history must hold to show it; `wr` is read-from, `ww` the order of versions, `rw` a read and the write
-            that overwrote what it returned.
-        words: the same in a sentence.
+        name: The name that checkers report.
+        shape: The pattern in a history. `wr` is reads-from, `ww` is version order, and `rw` leads from a read to the write
+            that overwrote the value read.
+        words: The pattern as a sentence.
     """
 
     name: str
@@ -96,31 +96,31 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
     for kind in (
         # causality (Bouajjani, Enea, Guerraoui and Hamza, "On verifying causal consistency", 2017, section 4)
         AnomalyKind("cyclic-causality", "so U wr has a cycle", "an operation is its own cause"),
-        AnomalyKind("thin-air-read", "r returns a value that nobody wrote", "a value comes from nowhere"),
+        AnomalyKind("thin-air-read", "r returns a value that was never written", "a read returns a value that was never written"),
         AnomalyKind("internal-read", "t writes or reads x, then reads another value of x", "a transaction does not read what it had written or read itself"),
         AnomalyKind("own-future-read", "t reads a value of x that only t writes, later", "a transaction reads what it has not yet written"),
         AnomalyKind(
             "overwritten-initial-read",
             "w(x) hb r(x, initial)",
-            "the initial value is read by someone who knows of a write",
+            "a read returns the initial value although a write is in its causal past",
         ),
-        AnomalyKind("overwritten-read", "w hb w'(x) hb r(x) reading w", "a read returns what its own past has overwritten"),
-        AnomalyKind("cyclic-past", "hb U { w' -> w : w' hb r reading w }, for one r, has a cycle", "no order of its past suits all that one transaction read"),
-        AnomalyKind("cyclic-arbitration", "hb U { w' -> w : w' hb r reading w } has a cycle", "no single order of the writes suits all reads"),
-        AnomalyKind("cyclic-time", "hb U rb U { w' -> w : w' hb r reading w } has a cycle", "no single order that keeps real time suits all reads"),
-        AnomalyKind("no-single-order", "so, reads-from and overwrites have a cycle for every order of writes", "no one order of the writes suits the reads of all sessions"),
-        AnomalyKind("cyclic-view", "the view of one session has a cycle", "no order of the writes suits the reads of one session"),
+        AnomalyKind("overwritten-read", "w hb w'(x) hb r(x) reading w", "a read returns a value that was overwritten in its causal past"),
+        AnomalyKind("cyclic-past", "hb U { w' -> w : w' hb r reading w }, for one r, has a cycle", "no order of a transaction's causal past explains all of its reads"),
+        AnomalyKind("cyclic-arbitration", "hb U { w' -> w : w' hb r reading w } has a cycle", "no single order of the writes explains all reads"),
+        AnomalyKind("cyclic-time", "hb U rb U { w' -> w : w' hb r reading w } has a cycle", "no single order that respects real time explains all reads"),
+        AnomalyKind("no-single-order", "so, reads-from and overwrites have a cycle for every order of writes", "no one order of the writes explains the reads of all sessions"),
+        AnomalyKind("cyclic-view", "the view of one session has a cycle", "no order of the writes explains the reads of one session"),
         AnomalyKind("view-initial-read", "w(x) comes before r(x, initial) in the view of its session", "the initial value is read in a session whose reads imply an earlier write"),
         # sessions
         AnomalyKind("session-guarantee-cycle", "the writes that some guarantees order have a cycle", "the guarantees, taken together, contradict what was read"),
         # staleness
-        AnomalyKind("stale-read", "w rb w'(x) rb r(x) reading w", "a read returns what had been overwritten before it began"),
-        AnomalyKind("future-read", "r reads w, and r rb w", "a read returns what was written after it had ended"),
+        AnomalyKind("stale-read", "w rb w'(x) rb r(x) reading w", "a read returns a value that was overwritten before the read was invoked"),
+        AnomalyKind("future-read", "r reads w, and r rb w", "a read returns a value that was written after the read completed"),
         AnomalyKind("zone-overlap", "two clusters of operations on x each end before the other can begin", "operations on a register fit into no order of its values"),
         # convergence
-        AnomalyKind("missing-update", "a final read does not show an acknowledged update", "an update does not reach everybody"),
+        AnomalyKind("missing-update", "a final read does not show an acknowledged update", "an update does not reach every replica"),
         AnomalyKind("divergent-finals", "two final reads differ", "replicas disagree at the end"),
-        AnomalyKind("phantom", "r shows an element that nobody had begun to add", "an element comes from nowhere"),
+        AnomalyKind("phantom", "r shows an element that no earlier invocation adds", "a read returns an element that was never added"),
         AnomalyKind("duplicate", "r shows an element more often than it was added", "an update takes effect twice"),
         AnomalyKind("divergent-states", "the same updates, and another state", "replicas that have the same updates differ"),
         # isolation (Adya, "Weak Consistency", 1999, chapter 3, and later work)
@@ -135,10 +135,10 @@ ANOMALIES: Final[Mapping[str, AnomalyKind]] = {
         AnomalyKind("long-fork", "two readers order two writers in opposite ways", "two observers disagree about what came first"),
         AnomalyKind("G-nonadjacent", "cycle whose rw edges are never adjacent", "no assignment of snapshots explains the reads"),
         AnomalyKind("G2-item", "cycle with rw edges", "transactions miss each other's effects"),
-        AnomalyKind("G-nonadjacent-session", "G-nonadjacent with so", "no assignment of snapshots explains the reads and keeps sessions"),
+        AnomalyKind("G-nonadjacent-session", "G-nonadjacent with so", "no assignment of snapshots explains the reads and respects session order"),
         AnomalyKind("G-single-session", "G-single with so", "a session's own past is missed"),
-        AnomalyKind("G2-session", "cycle with rw and so", "transactions fit into no order that keeps sessions"),
-        AnomalyKind("G2-realtime", "cycle with rw and rb", "transactions fit into no order that keeps real time"),
+        AnomalyKind("G2-session", "cycle with rw and so", "transactions fit into no order that respects session order"),
+        AnomalyKind("G2-realtime", "cycle with rw and rb", "transactions fit into no order that respects real time"),
     )
 }  # fmt: skip
-"""Every kind of anomaly by name."""
+"""The kinds of anomaly by name."""

@@ -1,1 +1,1 @@
-"""What the logs of implementations have to do with protocols; `upheld spec trace LOG --map upheld.specs.maps.NAME`."""
+"""Built-in trace mappings, for `upheld spec trace LOG --map upheld.specs.maps.NAME`."""

@@ -1,4 +1,4 @@
-"""Traces of upheld's own chat, held against causal broadcast."""
+"""The trace mapping from upheld's chat system to causal broadcast."""
 
 from __future__ import annotations
 
@@ -8,14 +8,17 @@ from typing import Any, Final
 
 from ..protocols.causal_broadcast import CausalBroadcast, Message, State
 from ..protocols.rules import SpecStep, step
+from ..renamed import AliasedMapping
 from .notes import THREE, Noted, nodes_of
 
+__all__ = ["MAP", "ChatNotes"]
 
-class ChatNotes:
-    """Reads what nodes note about the messages that they post and take in.
+
+class ChatNotes(AliasedMapping):
+    """A mapping of the notes about posted and delivered messages.
 
     Args:
-        nodes: their names.
+        nodes: The node names.
     """
 
     def __init__(self, nodes: Sequence[str] = THREE) -> None:
@@ -23,13 +26,13 @@ class ChatNotes:
         self.protocol = CausalBroadcast(processes=len(nodes), messages=sys.maxsize)
 
     def starting(self, event: Noted) -> ChatNotes:
-        """The map for the trace with this header."""
         return ChatNotes(nodes_of(event))
 
     def read(self, events: Iterable[Noted]) -> Iterator[Noted]:
-        """Posts, with a count for each node as their clock, and deliveries, with sender and clock of the post.
+        """Yield the posts and deliveries, each with the sender and vector clock of its post.
 
-        From its restart until something arrives, a node notes again what is on its disk, word for word: that is left out.
+        Between a restart and the next arrival, a node repeats the notes for the messages on its disk. Those are
+        skipped.
         """
         posts: dict[str, Noted] = {}
         noted: set[tuple[Any, ...]] = set()
@@ -48,15 +51,14 @@ class ChatNotes:
             yield {**event, **posts.get(event["message"], {})}
 
     def steps(self, event: Noted, _state: State) -> Iterator[SpecStep]:
-        """What a note stands for; the delivery of what nobody has posted stands for nothing."""
+        """Yield the step for a note. The delivery of a message that was never posted has none, so it is rejected."""
         process = self.nodes.index(event["node"])
         if event["kind"] == "posted":
             yield step("send", process)
         elif "sender" in event:
             yield step("deliver", process, Message(self.nodes.index(event["sender"]), event["clock"]))
 
-    def shown(self, event: Noted, state: State) -> Mapping[str, Any]:
-        """A post has the clock of its node."""
+    def expected_fields(self, event: Noted, state: State) -> Mapping[str, Any]:
         if event["kind"] != "posted":
             return {}
         return {"clock": self.protocol.clock(state, self.nodes.index(event["node"]))}

@@ -1,4 +1,4 @@
-"""The events that etcd's raft library traces, as its file `state_trace.go` writes them."""
+"""Parsing of the trace events that etcd's raft library writes (`state_trace.go`)."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ Name: TypeAlias = Literal[
 
 
 class HardState(msgspec.Struct):
-    """What a node has to have on its disk."""
+    """The durable state of a node."""
 
     term: int
     vote: int
@@ -41,7 +41,7 @@ class HardState(msgspec.Struct):
 
 
 class EtcdMessage(msgspec.Struct, rename="camel"):
-    """What a node has heard or sent."""
+    """A message that a node sent or received."""
 
     type: Type
     term: int
@@ -56,28 +56,28 @@ class EtcdMessage(msgspec.Struct, rename="camel"):
 
 
 class MemberChange(msgspec.Struct):
-    """One member that joins or leaves."""
+    """The addition or removal of one member."""
 
     nid: int
     action: Literal["AddNewServer", "RemoveServer"]
 
 
 class ConfChange(msgspec.Struct):
-    """A change that was asked for, or the members after one that was applied."""
+    """A proposed membership change, or the members after an applied one."""
 
     changes: Annotated[list[MemberChange], msgspec.Meta(max_length=1)] = []
     newconf: list[int] = []
 
 
 class Properties(msgspec.Struct):
-    """What only some events tell."""
+    """The fields that only some events have."""
 
     match: int | None = None
     cc: ConfChange | None = None
 
 
 class Traced(msgspec.Struct):
-    """An event; of the two lists of members, the second has some only while several change at once."""
+    """A trace event. The second list in `conf` is nonempty only during joint consensus, which is not supported."""
 
     name: Name
     nid: int
@@ -89,24 +89,24 @@ class Traced(msgspec.Struct):
     prop: Properties = msgspec.field(default_factory=Properties)
 
 
-def flat(number: int, told: Any) -> Mapping[str, Any]:
-    """An event with all that it tells by name, so that each can be compared, and nodes as numbers.
+def flatten_event(number: int, record: Any) -> Mapping[str, Any]:
+    """Flatten an event so that its fields can be compared individually, and convert node IDs to integers.
 
     Args:
-        number: of the event, from 1 on.
-        told: as it was logged.
+        number: The position of the event, from 1.
+        record: The event as logged.
 
     Raises:
-        UsageError: it is about something that the protocol does not speak of, or no such event.
+        UsageError: The event is malformed, or uses a feature that the protocol does not model.
     """
     try:
-        event = msgspec.convert(told, Traced, strict=False)  # the library writes the numbers of nodes as text
+        event = msgspec.convert(record, Traced, strict=False)  # the library writes node IDs as strings
     except msgspec.ValidationError as problem:
         raise _unread(number, str(problem)) from problem
     if event.name == "InitState" and (event.state.term or event.log):
-        raise _unread(number, "A node restarts")
+        raise _unread(number, "Restarts are not supported")
     if event.name.startswith(("Send", "Receive")) != (event.msg is not None):
-        raise _unread(number, "A message is missing, or one too many")
+        raise _unread(number, "Its message is missing or unexpected")
     found: dict[str, Any] = {"name": event.name, "nid": event.nid, **msgspec.structs.asdict(event.state)}
     found |= {"log": event.log, "role": event.role, "conf": event.conf[0]}
     if event.msg is not None:
@@ -132,11 +132,11 @@ def _message(message: EtcdMessage) -> Mapping[str, Any]:
 
 
 def _change(number: int, event: Traced) -> Mapping[str, Any]:
-    """The node that joins or leaves, or the members from now on."""
+    """Return the node that is added or removed, or the new members."""
     if event.name not in {"ChangeConf", "ApplyConfChange"}:
         return {}
     if event.prop.cc is None or (event.name == "ChangeConf") != bool(event.prop.cc.changes):
-        raise _unread(number, "It does not say what changes")
+        raise _unread(number, "The membership change is missing")
     if event.name == "ApplyConfChange":
         return {"newconf": event.prop.cc.newconf}
     change = event.prop.cc.changes[0]
@@ -145,4 +145,4 @@ def _change(number: int, event: Traced) -> Mapping[str, Any]:
 
 
 def _unread(number: int, problem: str) -> UsageError:
-    return UsageError(f"this map of etcd's raft library cannot read event {number:,}: {problem}")
+    return UsageError(f"the mapping for etcd's raft library cannot read event {number:,}: {problem}")

@@ -1,7 +1,7 @@
-"""Traces of etcd's raft library, held against Raft whose members change.
+"""The trace mapping from etcd's raft library to `RaftMembers`.
 
-Its nodes log most events as they were before them, but for what they send: that is logged when it is done. So a message is heard in one line,
-and answered in a later one.
+The library logs most events with the state before the event, but logs a send afterward. So one line records the receipt
+of a message, and a later line records the reply.
 """
 
 from __future__ import annotations
@@ -14,7 +14,10 @@ from ...histories.errors import UsageError
 from ..protocols.raft_members import RaftMembers
 from ..protocols.raft_members_state import Kind, Message, Node, State, stored_by
 from ..protocols.rules import SpecStep, step
-from .etcd_events import Role, Type, flat
+from ..renamed import AliasedMapping
+from .etcd_events import Role, Type, flatten_event
+
+__all__ = ["MAP", "EtcdRaft"]
 
 KINDS: Final[Mapping[Type, Kind]] = {
     "MsgVote": "ask",
@@ -28,28 +31,24 @@ TYPES: Final = {kind: name for name, kind in KINDS.items()}
 ROLES: Final[Mapping[str, Role]] = {"follower": "StateFollower", "candidate": "StateCandidate", "leader": "StateLeader"}
 
 NO_STEP: Final = "Ready"
-"""The event of a node that hands over what it wants to have stored and sent."""
+"""The event in which a node hands over the state to store and the messages to send. It is a stuttering step."""
 
 
-class EtcdRaft:
-    """Reads the events that etcd's raft library traces when it is built with the tag `with_tla`."""
+class EtcdRaft(AliasedMapping):
+    """A mapping of the events that etcd's raft library traces when built with the tag `with_tla`."""
 
     protocol = RaftMembers()
 
     def starting(self, event: Mapping[str, Any]) -> EtcdRaft:
-        """The same map, if it can read such a log.
-
-        Raises:
-            UsageError: it cannot.
-        """
+        """Return this mapping, or raise `UsageError` if the log is not an etcd raft trace."""
         if "event" not in event:
-            raise UsageError("this map reads what etcd's raft library traces: lines with an event")
+            raise UsageError("this mapping needs a trace of etcd's raft library, whose lines have an 'event' field")
         return self
 
     def read(self, lines: Iterable[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
-        """The events, each as one flat record. Who founded the cluster is known once a node is ready."""
-        told = (line["event"] for line in lines if "event" in line)
-        events, first = starmap(flat, enumerate(told, 1)), list[Mapping[str, Any]]()
+        """Yield the events as flat records. The founders are known after the first `Ready` event."""
+        records = (line["event"] for line in lines if "event" in line)
+        events, first = starmap(flatten_event, enumerate(records, 1)), list[Mapping[str, Any]]()
         for event in events:
             first.append(event)
             if event["name"] == NO_STEP:
@@ -60,7 +59,6 @@ class EtcdRaft:
             yield {**event, "founders": founders} if event.get("newconf") else event
 
     def steps(self, event: Mapping[str, Any], _state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
-        """What an event stands for."""
         name = event["nid"]
         match event["name"]:
             case "InitState" | "Ready":
@@ -82,9 +80,8 @@ class EtcdRaft:
         return [self.message_step(name, event)]
 
     def message_step(self, name: int, event: Mapping[str, Any]) -> SpecStep:
-        """What a node has heard or said."""
         if event["name"].startswith("Receive"):
-            return step("hear", name, heard(event))
+            return step("hear", name, parse_message(event))
         match event["type"]:
             case "MsgVote":
                 return step("ask", name, event["to"])
@@ -96,8 +93,8 @@ class EtcdRaft:
                 return step("beat", name, event["to"])
         return step("store" if event["to"] == name else "answer", name)
 
-    def shown(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
-        """What the node knows, and what it has just heard or said."""
+    def expected_fields(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
+        """Return the node's state and the fields of the last message that it sent or received."""
         node = state.node(event["nid"])
         members = "newconf" if event["name"] == "ApplyConfChange" else "conf"
         known = {
@@ -107,13 +104,12 @@ class EtcdRaft:
             "commit": node.commit,
             members: list(node.members),
         }
-        if event["name"] != "SendRequestVoteResponse" or node.role == "candidate":  # a vote is noted after it is given
+        if event["name"] != "SendRequestVoteResponse" or node.role == "candidate":  # a vote is logged after it is sent
             known["vote"] = node.vote
-        return {**known, **said(node)} if "type" in event else known
+        return {**known, **last_message_fields(node)} if "type" in event else known
 
 
-def heard(event: Mapping[str, Any]) -> Message:
-    """The message that an event is about."""
+def parse_message(event: Mapping[str, Any]) -> Message:
     return Message(
         KINDS[event["type"]],
         event["message term"],
@@ -128,8 +124,8 @@ def heard(event: Mapping[str, Any]) -> Message:
     )
 
 
-def said(node: Node) -> Mapping[str, Any]:
-    """The same of the message that a node has just heard or said."""
+def last_message_fields(node: Node) -> Mapping[str, Any]:
+    """Return the fields of the last message that `node` sent or received."""
     message = node.message
     if message is None:
         return {}

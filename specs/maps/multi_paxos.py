@@ -1,4 +1,4 @@
-"""Traces of upheld's own Multi-Paxos, held against Paxos for a sequence of commands."""
+"""The trace mapping from upheld's Multi-Paxos to `PaxosLog`."""
 
 from __future__ import annotations
 
@@ -8,17 +8,20 @@ from typing import Any, Final
 from ...histories.values import freeze
 from ..protocols.multi_paxos import PaxosLog, State
 from ..protocols.rules import SpecStep, step
+from ..renamed import AliasedMapping
 from .notes import THREE, Noted, nodes_of
+
+__all__ = ["MAP", "PaxosNotes"]
 
 KINDS: Final = frozenset({"promised", "accepted", "decided", "applied", "acknowledged", "installed", "restored"})
 
 
-class PaxosNotes:
-    """Reads what nodes note about promises, votes and decisions.
+class PaxosNotes(AliasedMapping):
+    """A mapping of the notes about promises, votes and decisions.
 
     Args:
-        nodes: their names.
-        slots: how many there are.
+        nodes: The node names.
+        slots: The number of slots.
     """
 
     def __init__(self, nodes: Sequence[str] = THREE, slots: int = 2) -> None:
@@ -26,15 +29,14 @@ class PaxosNotes:
         self.protocol = PaxosLog(nodes=len(nodes), slots=slots)
 
     def starting(self, event: Noted) -> PaxosNotes:
-        """The map for the trace with this header."""
         return PaxosNotes(nodes_of(event))
 
-    def knowing(self, events: Sequence[Noted]) -> PaxosNotes:
-        """The map with as many slots as this trace has, and the next one."""
+    def for_events(self, events: Sequence[Noted]) -> PaxosNotes:
+        """Return the mapping with one more slot than the trace uses."""
         return PaxosNotes(self.nodes, 1 + max((event.get("slot") or 0 for event in events), default=0))
 
     def read(self, events: Iterable[Noted]) -> Iterator[Noted]:
-        """The notes that count. A node that restarts notes the votes on its disk again: their slots are those that it `kept`."""
+        """Yield the relevant notes. A restarting node repeats its stored votes, whose slots become the field `kept`."""
         kept: dict[str, list[int]] = {node: [] for node in self.nodes}
         for event in events:
             kind = event.get("kind")
@@ -49,7 +51,6 @@ class PaxosNotes:
                 yield event
 
     def steps(self, event: Noted, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
-        """What a note stands for."""
         node = self.nodes.index(event["node"])
         match event["kind"]:
             case "accepted":
@@ -58,7 +59,7 @@ class PaxosNotes:
                 yield step("decide", event["slot"], freeze(event["value"]))
             case "applied" if event["command"]:
                 yield step("apply", node, freeze((event["client"], event["msg_id"], *event["command"])))
-            case "applied":  # a command that comes again is applied as none
+            case "applied":  # a duplicate command is applied as a no-op
                 yield step("apply", node, dict(state.decided).get(event["index"]))
             case "promised":
                 yield step("promise", node, tuple(event["ballot"]))
@@ -72,7 +73,7 @@ class PaxosNotes:
                 yield []
 
     def voted(self, node: int, event: Noted, state: State) -> Iterator[SpecStep]:
-        """The first vote for a command shows that it was proposed; the last vote of a node may be noted again."""
+        """Yield the steps of a vote. The first vote for a command implies its proposal, and a node may repeat its last vote."""
         number, ballot, command = event["slot"], tuple(event["ballot"]), freeze(event["value"])
         slot = state.slots[number - 1]
         if (ballot, command) not in slot.proposals:
@@ -80,8 +81,8 @@ class PaxosNotes:
         if slot.last_vote(node) != ballot:
             yield step("accept", node, number, ballot)
 
-    def shown(self, event: Noted, state: State) -> Mapping[str, Any]:
-        """How far a node has applied; after a restart, its promise and where it has voted above its snapshot."""
+    def expected_fields(self, event: Noted, state: State) -> Mapping[str, Any]:
+        """Return the node's applied index or, after a restart, its promise and the slots it voted in above its snapshot."""
         node = self.nodes.index(event["node"])
         applied = state.applied[node]
         if event["kind"] != "restored":

@@ -1,4 +1,4 @@
-"""What the maps for traces of upheld have in common."""
+"""Helpers shared by the mappings of upheld's own traces."""
 
 from __future__ import annotations
 
@@ -8,18 +8,14 @@ from typing import Any, Final, TypeAlias
 from ...histories.errors import UsageError
 
 Noted: TypeAlias = Mapping[str, Any]
-"""A note, with its facts by name."""
+"""A trace note with its facts as named fields."""
 
 THREE: Final = ("n1", "n2", "n3")
-"""The nodes of a map that has seen no trace yet."""
+"""The default node names, used until a mapping has seen a trace header."""
 
 
 def nodes_of(header: Noted) -> list[str]:
-    """The nodes that the run began with; a protocol numbers them from 0.
-
-    Raises:
-        UsageError: it is not the first line of a trace.
-    """
+    """Return the initial nodes from a trace header, or raise `UsageError`. Protocols number them from 0."""
     if "nodes" not in header:
-        raise UsageError("this map reads traces of upheld, whose first line names the nodes")
+        raise UsageError("this mapping needs an upheld trace, whose first line names the nodes")
     return list(header["nodes"])

@@ -1,4 +1,4 @@
-"""Traces of upheld's own Raft, held against the election of Raft, for clusters that keep their members."""
+"""The trace mapping from upheld's Raft to Raft leader election, for clusters with fixed membership."""
 
 from __future__ import annotations
 
@@ -10,40 +10,43 @@ from ...histories.errors import UsageError
 from ..protocols.protocol import action, put, replace
 from ..protocols.raft_election import Election, Node, RequestVote, State, Vote
 from ..protocols.rules import SpecStep, step
+from ..renamed import AliasedMapping
 from .notes import nodes_of
 
+__all__ = ["MAP", "RaftElections"]
+
 KINDS: Final = frozenset({"term", "voted", "leads", "crash", "restored"})
-"""The notes that tell of elections."""
+"""The kinds of notes that concern elections."""
 
 
 class ObservedElection(Election):
-    """The same with two more things that a node may do, and that give nobody a vote."""
+    """Leader election with two more actions, neither of which casts a vote."""
 
     def terms_begun(self, state: State) -> set[int]:
-        """The terms in which somebody has stood."""
+        """Return the terms that have had a candidate."""
         return {message.term for message in state.messages if type(message) is RequestVote}
 
     @action("nodes", "terms_begun")
     def hear(self, state: State, number: int, term: int) -> State | None:
-        """Whoever hears of a later term is in it, and follows nobody yet (section 5.1)."""
+        """A node learns of a later term and becomes a follower in it (section 5.1)."""
         has_begun = any(RequestVote(term, candidate) in state.messages for candidate in self.nodes)
         is_later = term > state.nodes[number].term
         return replace(state, nodes=put(state.nodes, number, Node(term))) if has_begun and is_later else None
 
     @action("nodes")
     def step_down(self, state: State, number: int) -> State | None:
-        """A leader that hears from no majority leads no longer."""
+        """A leader that cannot reach a majority steps down."""
         node = state.nodes[number]
         if node.role != "leader":
             return None
         return replace(state, nodes=put(state.nodes, number, replace(node, role="follower")))
 
 
-class RaftElections:
-    """Reads what nodes note about terms and votes.
+class RaftElections(AliasedMapping):
+    """A mapping of the notes about terms and votes.
 
     Args:
-        nodes: their names.
+        nodes: The node names.
     """
 
     def __init__(self, nodes: Sequence[str] = ()) -> None:
@@ -51,14 +54,13 @@ class RaftElections:
         self.protocol = ObservedElection(nodes=len(nodes))
 
     def starting(self, event: Mapping[str, Any]) -> RaftElections:
-        """The map for the trace with this header."""
         return RaftElections(nodes_of(event))
 
     def read(self, events: Iterable[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
-        """The notes that tell of elections. Who stands notes the term, and at once the vote for itself: that is one event.
+        """Yield the election notes, merging a candidate's new term and its vote for itself into one event.
 
         Raises:
-            UsageError: the members change.
+            UsageError: The membership changes.
         """
         before: Mapping[str, Any] = {}
         down: set[Any] = set()
@@ -68,7 +70,7 @@ class RaftElections:
                 continue
             if node not in self.nodes:
                 raise UsageError(
-                    f"{node} joined the cluster later; this map reads traces of clusters that keep their members"
+                    f"{node} joined the cluster later; this mapping supports only clusters with fixed membership"
                 )
             down = down | {node} if kind == "crash" else down - {node}
             stands = kind == "voted" and event["candidate"] == node
@@ -79,7 +81,6 @@ class RaftElections:
             yield before
 
     def steps(self, event: Mapping[str, Any], state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
-        """What a note stands for."""
         number = self.nodes.index(event["node"])
         match event["kind"]:
             case "stands":
@@ -96,7 +97,7 @@ class RaftElections:
         return self.restored(number, event["term"], event["voted"])
 
     def elected(self, number: int, event: Mapping[str, Any], state: State) -> Iterator[Sequence[SpecStep]]:
-        """All votes are counted. Who has crashed may have voted before that, and not have noted it."""
+        """Yield the ways to win an election. A crashed node may have voted without noting it."""
         term = event["term"]
         given = [voter for voter in range(len(self.nodes)) if Vote(term, voter, number) in state.messages]
         yield [*(step("count", Vote(term, voter, number)) for voter in given), step("lead", number)]
@@ -107,7 +108,7 @@ class RaftElections:
                 yield [*votes, *counts, step("lead", number)]
 
     def restored(self, number: int, term: int, voted: str | None) -> Iterator[Sequence[SpecStep]]:
-        """What is on the disk, where the last vote or term may not have been noted before the crash."""
+        """Yield the ways to reach the restored state. The last vote or term may not have been noted before the crash."""
         yield []
         if voted is None:
             yield [step("hear", number, term)]
@@ -117,8 +118,7 @@ class RaftElections:
             yield [step("time_out", number)]
             yield [step("hear", number, term - 1), step("time_out", number)]
 
-    def shown(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
-        """The term of the node, and whom it voted for."""
+    def expected_fields(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
         node = state.nodes[self.nodes.index(event["node"])]
         vote = None if node.voted_for is None else self.nodes[node.voted_for]
         return {"term": node.term, "voted": vote, "candidate": vote}

@@ -1,4 +1,4 @@
-"""Traces of upheld's own Raft, and of what is built on it, held against Raft entry by entry."""
+"""The trace mapping from upheld's Raft, and the systems built on it, to `RaftLog`."""
 
 from __future__ import annotations
 
@@ -9,16 +9,20 @@ from ...histories.values import freeze
 from ..protocols.raft_log import RaftLog
 from ..protocols.raft_log_state import Entries, LogEntry, State
 from ..protocols.rules import SpecStep, step
+from ..renamed import AliasedMapping
 from .notes import THREE, Noted, nodes_of
-from .raft_notes import joined
+from .raft_notes import merge_notes
+
+__all__ = ["MAP", "RaftNotes"]
 
 
-class RaftNotes:
-    """Reads what nodes note about terms, votes, entries, snapshots and members.
+class RaftNotes(AliasedMapping):
+    """A mapping of the notes about terms, votes, entries, snapshots and membership.
 
     Args:
-        founders: the nodes that the run began with.
-        notes: all of the trace. They name those that join, and the commands that a leader stored without noting them.
+        founders: The initial nodes.
+        notes: The whole trace, which reveals the nodes that join later and the commands that a leader stored without a
+            note.
     """
 
     def __init__(self, founders: Sequence[str] = THREE, notes: Sequence[Noted] = ()) -> None:
@@ -33,19 +37,15 @@ class RaftNotes:
         self.protocol = RaftLog(nodes=len(self.names), founders=len(founders))
 
     def starting(self, event: Noted) -> RaftNotes:
-        """The map for the trace with this header."""
         return RaftNotes(nodes_of(event))
 
-    def knowing(self, events: Sequence[Noted]) -> RaftNotes:
-        """The map for this trace."""
+    def for_events(self, events: Sequence[Noted]) -> RaftNotes:
         return RaftNotes(self.founders, events)
 
     def read(self, events: Iterable[Noted]) -> Iterable[Noted]:
-        """One event for each thing that a node did."""
-        return joined(events)
+        return merge_notes(events)
 
     def steps(self, event: Noted, state: State) -> Iterator[SpecStep | Sequence[SpecStep]]:
-        """What an event stands for."""
         number = self.numbers[event["node"]]
         leads = state.nodes[number].role == "leader"
         match event["kind"]:
@@ -69,7 +69,6 @@ class RaftNotes:
                 yield self.election(number, event, state)
 
     def election(self, number: int, event: Noted, state: State) -> Sequence[SpecStep]:
-        """What a note about terms and votes stands for."""
         if event["kind"] == "voted":
             return [step("vote", number, self.numbers[event["candidate"]])]
         if event["kind"] == "leads":
@@ -82,15 +81,15 @@ class RaftNotes:
         return [step("hear", number, event["term"])]
 
     def proposal(self, number: int, event: Noted, state: State, command: Hashable) -> SpecStep:
-        """A leader's next entry: a change of the members, if the event has new ones."""
+        """Return the step for a leader's next entry: a membership change if the event has new members, otherwise a proposal."""
         log = state.nodes[number].log
         changed = log.members ^ {self.numbers[name] for name in event["members"]} if "members" in event else ()
         return step("change", number, min(changed)) if changed else step("propose", number, command)
 
-    # --- what a disk tells
+    # --- recovery from disk
 
     def restored(self, number: int, event: Noted, state: State) -> Iterator[Sequence[SpecStep]]:
-        """A restart, and before it what reached the disk and was not noted any more."""
+        """Yield a restart, preceded by the steps that reached the disk without being noted."""
         restart = step("restart", number, event["snapshot_index"])
         if number >= len(self.founders) and not state.nodes[number].term and event["last_index"]:
             for steps in self.inherited(number, event, state):
@@ -99,7 +98,7 @@ class RaftNotes:
             yield [*self.ballot(number, event, state), *self.written(number, event, state), restart]
 
     def ballot(self, number: int, event: Noted, state: State) -> Iterator[SpecStep]:
-        """The term and the vote that were not noted."""
+        """Yield the steps for a term and a vote that were not noted."""
         node, vote = state.nodes[number], self.numbers.get(event["voted"])
         if event["term"] > node.term:
             yield step("time_out", number) if vote == number else step("hear", number, event["term"])
@@ -107,7 +106,7 @@ class RaftNotes:
             yield step("vote", number, vote)
 
     def written(self, number: int, event: Noted, state: State) -> Iterator[SpecStep]:
-        """The change of the log that was not noted; there is one at most, since each is noted before the next."""
+        """Yield the log change that was not noted. There is at most one, because each is noted before the next."""
         node, last = state.nodes[number], event["last_index"]
         if event["snapshot_index"] > node.commit:
             yield step("install", number, event["snapshot_index"])
@@ -119,15 +118,15 @@ class RaftNotes:
             yield from self.copied(number, state.terms[node.term].log or node.log, node.log.length, last)
 
     def inherited(self, number: int, event: Noted, state: State) -> Iterator[Sequence[SpecStep]]:
-        """A node that joins with the old disk of another one has what it could have got from some leader by itself."""
+        """Yield the ways in which a node that joins with another node's old disk could have received that log from a leader."""
         last, snapshot, ballot = event["last_index"], event["snapshot_index"], list(self.ballot(number, event, state))
         logs = [(term, each.log) for term, each in enumerate(state.terms[: event["term"] + 1]) if each.log]
         for log, term in {log.up_to(last): term for term, log in logs if last <= log.length}.items():
             copied = [*self.copied(number, log, 0, last), *([step("learn", number, snapshot)] if snapshot else [])]
             yield [*ballot, *copied] if term == event["term"] else [step("hear", number, term), *copied, *ballot]
 
-    def silent(self, event: Noted, state: State) -> Iterator[SpecStep]:
-        """Such a disk may be that of a leader or a candidate that crashed before it noted its last step."""
+    def unlogged_steps(self, event: Noted, state: State) -> Iterator[SpecStep]:
+        """Yield the last step of a crashed leader or candidate whose disk a joining node inherited."""
         if event["kind"] != "restored" or event["node"] in self.founders:
             return
         number = self.numbers.get(event["voted"])
@@ -140,36 +139,36 @@ class RaftNotes:
             yield self.proposal(number, event, state, self.entry(event["last_index"], node.term).command)
 
     def copied(self, number: int, log: Entries, has: int, last: int) -> Iterator[SpecStep]:
-        """A node that has so many entries takes more from this log."""
+        """Yield the steps by which a node with `has` entries copies `log` up to index `last`."""
         for index in range(has + 1, min(last, log.length) + 1):
             yield step("append", number, self.entry(index, log.term_at(index) or 0))
 
     def entry(self, index: int, term: int) -> LogEntry:
-        """The entry, with the command that was first noted for it."""
+        """Return the entry with the command that was first noted for it."""
         return LogEntry(index, term, freeze(self.commands.get((index, term))))
 
-    # --- what is compared
+    # --- expected fields
 
-    def shown(self, event: Noted, state: State) -> Mapping[str, Any]:
-        """The entry that an event is about, or else the term of the node; and its members."""
+    def expected_fields(self, event: Noted, state: State) -> Mapping[str, Any]:
+        """Return the entry that the event concerns, or else the node's term and vote; and the members if the event has them."""
         node = state.nodes[self.numbers[event["node"]]]
         log = node.log
-        shown: dict[str, Any]
+        fields: dict[str, Any]
         match event["kind"]:
             case "applied" | "acknowledged":
-                shown = {"index": node.applied, "term": log.term_at(node.applied)}
-                if event.get("command"):  # one that comes again is applied as none
-                    shown["command"] = self.commands.get((node.applied, shown["term"]))
+                fields = {"index": node.applied, "term": log.term_at(node.applied)}
+                if event.get("command"):  # a duplicate command is applied as a no-op
+                    fields["command"] = self.commands.get((node.applied, fields["term"]))
             case "appended":
-                shown = {"index": log.length, "term": log.term_at(log.length)}
+                fields = {"index": log.length, "term": log.term_at(log.length)}
             case "committed" | "installed":
-                shown = {"index": node.commit, "term": log.term_at(node.commit)}
+                fields = {"index": node.commit, "term": log.term_at(node.commit)}
             case _:
                 vote = None if node.voted_for is None else self.names[node.voted_for]
-                shown = {"term": node.term, "voted": vote, "last_index": log.length}
+                fields = {"term": node.term, "voted": vote, "last_index": log.length}
         if "since" in event:
-            shown |= {"since": log.changes[-1][0], "members": sorted(self.names[each] for each in log.members)}
-        return shown
+            fields |= {"since": log.changes[-1][0], "members": sorted(self.names[each] for each in log.members)}
+        return fields
 
 
 MAP: Final = RaftNotes()

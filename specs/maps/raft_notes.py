@@ -1,6 +1,7 @@
-"""The notes of upheld's own Raft, joined so that each event is one thing that a node did.
+"""Preprocessing of the notes of upheld's Raft, so that each event is one action of a node.
 
-A crash or a pause may come between what a node does and the note of it. Later notes tell what it was, so the trace is read backwards.
+A crash or pause can separate an action from its note. Later notes reveal what happened, so the trace is processed
+backward.
 """
 
 from __future__ import annotations
@@ -17,15 +18,16 @@ BETWEEN: Final = frozenset({"configured", "crash", "restart"})
 KINDS: Final = STEPS | BETWEEN
 
 EMPTY_DISK: Final = {"kind": "restored", "term": 0, "voted": None, "last_index": 0, "snapshot_index": 0}
-"""What a node that restarts does not note."""
+"""The note that a node omits when it restarts with an empty disk."""
 
 
-def joined(notes: Iterable[Noted]) -> list[Noted]:
-    """The events of a trace.
+def merge_notes(notes: Iterable[Noted]) -> list[Noted]:
+    """Merge the notes of a trace into events.
 
-    Who notes a term and then its vote for itself `stands`. What changes the members has them as `members`, and the index of their entry
-    as `since`. Who `leads` has as `unnoted` the voters that note their vote later, or crash and note nothing any more. A term
-    that `is_last` of what a node notes may be one that it stood for.
+    - A new term followed by the node's vote for itself becomes `stands`.
+    - An event that changes the membership gets `members`, and the index of their entry as `since`.
+    - `leads` gets `unnoted`: the voters that note their vote later, or that crash and note nothing more.
+    - A term that is a node's last note gets `is_last`, because the node may have been a candidate in it.
     """
     events = _with_members(notes)
     ends = {event["node"]: event["kind"] for event in events}
@@ -51,7 +53,7 @@ def joined(notes: Iterable[Noted]) -> list[Noted]:
 
 
 def _with_members(notes: Iterable[Noted]) -> list[dict[str, Any]]:
-    """The notes that count. Members are noted after what changed them, but before a snapshot that brought them."""
+    """Return the relevant notes with their members, which are noted after a change but before an installed snapshot."""
     events: list[dict[str, Any]] = []
     last: dict[str, dict[str, Any]] = {}
     for event in (dict(note) for note in notes if note.get("kind") in KINDS):
@@ -71,7 +73,7 @@ def _with_members(notes: Iterable[Noted]) -> list[dict[str, Any]]:
 
 
 def _members(configured: Noted) -> Noted:
-    """Of the members that a node was set up with, the log says nothing."""
+    """Return the membership fields. The initial members are omitted, because no log entry records them."""
     return {"since": configured["index"], **({"members": sorted(configured["members"])} if configured["index"] else {})}
 
 

@@ -1,4 +1,4 @@
-"""Traces of upheld's own transactions across shards, each of which is held against two-phase commit."""
+"""The trace mapping from upheld's cross-shard transactions to two-phase commit, with one run per transaction."""
 
 from __future__ import annotations
 
@@ -7,17 +7,20 @@ from typing import Any, Final
 
 from ..protocols.rules import SpecStep, step
 from ..protocols.two_phase import State, TwoPhase
+from ..renamed import AliasedMapping
 from .notes import THREE
+
+__all__ = ["MAP", "Transactions"]
 
 PHASES: Final = {"commit": "committed", "abort": "aborted"}
 
 
-class Transactions:
-    """Reads what nodes note about one transaction.
+class Transactions(AliasedMapping):
+    """A mapping of the notes about one transaction.
 
     Args:
-        coordinator: the node that a client asked.
-        participants: the nodes whose shards it touches; the coordinator may be one of them.
+        coordinator: The node that received the client's request.
+        participants: The nodes whose shards the transaction touches, possibly including the coordinator.
     """
 
     def __init__(self, coordinator: str = "", participants: Sequence[str] = THREE) -> None:
@@ -25,16 +28,13 @@ class Transactions:
         self.protocol = TwoPhase(managers=len(participants))
 
     def run_of(self, event: Mapping[str, Any]) -> str | None:
-        """Each transaction is a run of its own."""
         name: str | None = event.get("transaction")
         return name
 
     def starting(self, event: Mapping[str, Any]) -> Transactions:
-        """The map for a transaction that a coordinator has enlisted nodes for."""
         return Transactions(event["node"], event.get("participants", ()))
 
     def steps(self, event: Mapping[str, Any], state: State) -> Iterable[SpecStep | Sequence[SpecStep]]:
-        """What a note stands for."""
         node = event["node"]
         number = self.participants.index(node) if node in self.participants else None
         match event["kind"], event.get("vote", event.get("decision")):
@@ -53,21 +53,20 @@ class Transactions:
                 yield []
 
     def decided(self, decision: str) -> Sequence[SpecStep]:
-        """The coordinator decides; to commit, it has heard from all."""
+        """Return the steps of the coordinator's decision. A commit requires the votes of all participants."""
         heard = (
             [step("hear_prepared", number) for number in range(len(self.participants))] if decision == "commit" else []
         )
         return [*heard, step(f"decide_to_{decision}")]
 
-    def shown(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
-        """What a node has concluded, as a participant or for all."""
+    def expected_fields(self, event: Mapping[str, Any], state: State) -> Mapping[str, Any]:
+        """Return the decision that the node knows, as a participant or as the coordinator."""
         node = event["node"]
         known: set[str] = {state.decision} if node == self.coordinator else set()
         known |= {name for name, phase in PHASES.items() if phase == self.phase_of(node, state)}
         return {"decision": event["decision"] if event.get("decision") in known else "none"}
 
     def phase_of(self, node: str, state: State) -> str:
-        """What a node is at as a participant."""
         return state.managers[self.participants.index(node)] if node in self.participants else ""
 
 

@@ -9,8 +9,8 @@ import msgspec
 
 from ...histories.event import MISSING, Missing, Operation
 from ...histories.values import Value
-from ..model import OLD_NAMES, Call, Model
-from ..renamed import add_aliases
+from ..model import Call, Model
+from ..renamed import AliasedModel
 from ..scenes import Scene
 
 CallFactory: TypeAlias = Callable[[int, Value, int, Any], Call]
@@ -43,14 +43,6 @@ def with_number(action: str) -> CallFactory:
 def without_argument(action: str) -> CallFactory:
     """Return a factory for calls of `action` that have no argument."""
     return lambda _bits, key, _number, _state: Call(action, key)
-
-
-class AliasedModel:
-    """A mixin that makes renamed model members available under both names, also if a subclass overrides only one."""
-
-    def __init_subclass__(cls, **options: Any) -> None:
-        super().__init_subclass__(**options)
-        add_aliases(cls, OLD_NAMES)
 
 
 class BuiltinModel(AliasedModel):

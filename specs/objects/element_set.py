@@ -13,7 +13,7 @@ from ...histories.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
 from ...histories.values import Value, freeze, to_json
-from ..model import NEVER_SO, ActsAs, Call, Touch
+from ..model import IMPOSSIBLE_TOUCH, ActsAs, Call, Touch
 from ..scenes import Scene, stale_read
 from .base import BuiltinModel, CallMix, with_number
 
@@ -133,11 +133,11 @@ class ElementSet(BuiltinModel):
             is_reported = self._reports_changes and isinstance(result, bool)
             yield Touch(element, held(element, result is not adds) if is_reported else MISSING, held(element, adds))
         elif call.action == "contains" and result is not MISSING:
-            yield Touch(element, held(element, result)) if isinstance(result, bool) else NEVER_SO
+            yield Touch(element, held(element, result)) if isinstance(result, bool) else IMPOSSIBLE_TOUCH
         elif not isinstance(result, Missing):
             shown = dict.fromkeys(map(to_json, self.shows(call, result)), True)
             if len(shown) < len(self.shows(call, result)):
-                yield NEVER_SO
+                yield IMPOSSIBLE_TOUCH
             for each, is_there in (dict.fromkeys(self._all_elements or (), False) | shown).items():
                 yield Touch(each, held(each, is_there))
 

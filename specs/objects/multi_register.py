@@ -16,7 +16,7 @@ from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.pairing import operations
 from ...histories.values import Value, identities, identity, same, to_json
-from ..model import NEVER_SO, Call, Touch
+from ..model import IMPOSSIBLE_TOUCH, Call, Touch
 from ..scenes import READ_SCENES, Scene, SceneStage
 from .base import BuiltinModel, CallMix
 from .cell import present
@@ -203,7 +203,7 @@ class MultiRegister(BuiltinModel):
                 if own is None:
                     yield Touch(key, value)
                 elif not same(own.left, value):
-                    yield NEVER_SO
+                    yield IMPOSSIBLE_TOUCH
         yield from written.values()
 
     def explain(self, state: Registers, call: Call) -> str:

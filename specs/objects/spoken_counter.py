@@ -9,7 +9,7 @@ from typing import ClassVar, Literal, NamedTuple, Self
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value
 from ..model import ActsAs, Call
-from .base import AliasedModel
+from ..renamed import AliasedModel
 from .counter import NEARBY_UPDATES_MAX, integer
 
 

@@ -1,4 +1,4 @@
-"""Protocols as transition systems: what can happen, and what must be true whatever happens."""
+"""Protocol specifications as transition systems: actions, invariants and liveness properties."""
 
 from .protocol import Immutable, action, eventually, invariant, put, replace
 from .rules import Rules, SpecStep, rules_of, step

@@ -1,7 +1,7 @@
-"""A set in which an add wins over a remove that did not see it (Shapiro et al., Conflict-Free Replicated Data Types, 2011).
+"""An add-wins observed-remove set (Shapiro et al., Conflict-Free Replicated Data Types, 2011).
 
-There is one element, since elements have nothing to do with each other. Each add has a tag of its own. Updates arrive in any order, so
-that a replica remembers which tags were removed.
+Elements are independent, so the specification has only one. Each add has a unique tag. Updates arrive in any order, so a
+replica keeps tombstones for removed tags.
 """
 
 from __future__ import annotations
@@ -15,23 +15,23 @@ Tags: TypeAlias = frozenset[int]
 
 
 class Update(Immutable):
-    """What one replica tells the others."""
+    """An update that a replica broadcasts."""
 
 
 class Add(Update):
-    """The element was added."""
+    """An addition of the element, with a unique tag."""
 
     tag: int
 
 
 class Remove(Update):
-    """The element was removed where somebody saw these adds."""
+    """A removal of the element, with the tags that its replica had observed."""
 
     tags: Tags
 
 
 class Replica(Immutable):
-    """The adds that were not removed, those that were, and all updates that arrived."""
+    """A replica's live tags, tombstones and received updates."""
 
     present: Tags = frozenset()
     removed: Tags = frozenset()
@@ -39,7 +39,7 @@ class Replica(Immutable):
 
 
 class State(Immutable):
-    """All replicas, and all updates."""
+    """The replicas and all updates sent."""
 
     replicas: tuple[Replica, ...]
     messages: frozenset[Update] = frozenset()
@@ -52,7 +52,6 @@ class AddWinsSet:
         self.replicas, self.adds, self.removes = range(replicas), adds, removes
 
     def initial(self) -> State:
-        """The set is empty."""
         return State(replicas=(Replica(),) * len(self.replicas))
 
     @action("replicas")
@@ -63,7 +62,7 @@ class AddWinsSet:
 
     @action("replicas")
     def remove(self, state: State, number: int) -> State | None:
-        """A client removes the element, where it is in the set."""
+        """A client removes the element at a replica that has it."""
         present = state.replicas[number].present
         is_over = sum(type(each) is Remove for each in state.messages) == self.removes
         return self.after(state, number, Remove(present)) if present and not is_over else None
@@ -74,12 +73,11 @@ class AddWinsSet:
         return None if update in state.replicas[number].seen else self.after(state, number, update)
 
     def after(self, state: State, number: int, update: Update) -> State:
-        """The state when this replica knows of this update, too."""
+        """Return the state after replica `number` applies `update`."""
         replica = self.updated(state.replicas[number], update)
         return State(put(state.replicas, number, replica), state.messages | {update})
 
     def updated(self, replica: Replica, update: Update) -> Replica:
-        """A replica that has seen this update, too."""
         removed = replica.removed | (update.tags if isinstance(update, Remove) else frozenset())
         added = {update.tag} if isinstance(update, Add) else frozenset[int]()
         return Replica((replica.present | added) - removed, removed, replica.seen | {update})
@@ -93,7 +91,7 @@ class AddWinsSet:
 
     @invariant
     def add_wins(self, state: State) -> bool:
-        """The element is there as long as somebody added it, and no remove has seen that."""
+        """The element is present if a replica has seen an add that no remove there observed."""
         return all(
             update.tag in replica.present
             or any(isinstance(each, Remove) and update.tag in each.tags for each in replica.seen)
@@ -104,19 +102,17 @@ class AddWinsSet:
 
 
 class ForgetsRemoved(AddWinsSet):
-    """A replica does not remember what was removed, and takes it in when it arrives late."""
+    """A replica keeps no tombstones, so a late add restores a removed element."""
 
     def updated(self, replica: Replica, update: Update) -> Replica:
-        """A replica that knows nothing of earlier removes."""
         after = super().updated(Replica(replica.present, frozenset(), replica.seen), update)
         return Replica(after.present, frozenset(), after.seen)
 
 
 class RemovesUnseen(AddWinsSet):
-    """A remove takes away whatever a replica has, whether its client saw it or not."""
+    """A remove deletes all of a replica's tags, including those that it did not observe."""
 
     def updated(self, replica: Replica, update: Update) -> Replica:
-        """A replica without anything that it had when something was removed."""
         after = super().updated(replica, update)
         return replace(after, present=frozenset()) if isinstance(update, Remove) else after
 

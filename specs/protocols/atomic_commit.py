@@ -1,4 +1,4 @@
-"""Atomic commitment: what two-phase commit is for, without messages (Gray and Lamport, Consensus on Transaction Commit, 2006)."""
+"""Atomic commitment, the abstraction of two-phase commit (Gray and Lamport, Consensus on Transaction Commit, 2006)."""
 
 from __future__ import annotations
 
@@ -9,47 +9,46 @@ from .specification import Specification
 
 Phase: TypeAlias = Literal["working", "prepared", "committed", "aborted"]
 State: TypeAlias = tuple[Phase, ...]
-"""What each manager is at."""
+"""The phase of each resource manager."""
 
 WORKING: Final[Phase] = "working"
-"""What a manager is at that has decided nothing."""
+"""The initial phase of a resource manager."""
 
 
 class AtomicCommit:
-    """Managers see each other, as if there were no network."""
+    """Resource managers that read each other's state directly, without messages."""
 
     def __init__(self, managers: int = 3) -> None:
         self.managers = range(managers)
 
     def initial(self) -> State:
-        """All are working."""
         return (WORKING,) * len(self.managers)
 
     @action("managers")
     def prepare(self, state: State, manager: int) -> State | None:
-        """A manager can commit."""
+        """A manager prepares to commit."""
         return put(state, manager, "prepared") if state[manager] == "working" else None
 
     @action("managers")
     def commit(self, state: State, manager: int) -> State | None:
-        """A manager commits when all can, or have."""
+        """A manager commits once all are prepared or committed."""
         may_commit = state[manager] == "prepared" and set(state) <= {"prepared", "committed"}
         return put(state, manager, "committed") if may_commit else None
 
     @action("managers")
     def abort(self, state: State, manager: int) -> State | None:
-        """A manager aborts as long as none has committed."""
+        """A manager aborts if none has committed."""
         may_abort = state[manager] in {"working", "prepared"} and "committed" not in state
         return put(state, manager, "aborted") if may_abort else None
 
     @invariant
     def consistent(self, state: State) -> bool:
-        """No manager commits where another one aborts."""
+        """No manager commits while another aborts."""
         return not {"committed", "aborted"} <= set(state)
 
 
 class CommitsUnprepared(AtomicCommit):
-    """A manager commits although others are working."""
+    """A manager commits while others are still working."""
 
     @action("managers")
     def commit(self, state: State, manager: int) -> State | None:
@@ -62,7 +61,7 @@ class AbortsLate(AtomicCommit):
 
     @action("managers")
     def abort(self, state: State, manager: int) -> State | None:
-        """A manager aborts as long as it has not committed itself."""
+        """A manager aborts unless it has committed."""
         return put(state, manager, "aborted") if state[manager] in {"working", "prepared"} else None
 
 

@@ -1,6 +1,7 @@
-"""The key-value object as clients may see it: each operation takes effect at one moment between its invocation and its completion.
+"""An atomic key-value object: each operation takes effect at one instant between its invocation and its completion.
 
-So the histories of this protocol are linearizable (Herlihy and Wing, Linearizability, 1990), and so are those of whatever refines it.
+The histories of this protocol are linearizable (Herlihy and Wing, Linearizability, 1990), as are those of every
+refinement.
 """
 
 from __future__ import annotations
@@ -17,30 +18,29 @@ from .protocol import Immutable, action, put
 MODEL: Final = KeyValue()
 
 CALLS: Final = (Call("put", "x", 1), Call("get", "x"), Call("cas", "x", (1, 2)), Call("delete", "x"))
-"""What the clients ask for, in turn; each asks once."""
+"""The calls of the clients, assigned round-robin. Each client makes one call."""
 
 
 class Asking(Immutable):
-    """How far the operation of a client has come, and its result once it is done."""
+    """The phase of a client's operation, and its result once it has taken effect."""
 
     phase: Literal["idle", "invoked", "done", "completed"] = "idle"
     result: Value = None
 
 
 class State(Immutable):
-    """What the key holds, and all clients."""
+    """The value of the key, and the clients' operations."""
 
     value: Value
     clients: tuple[Asking, ...]
 
 
 def call_of(client: int) -> Call:
-    """What a client asks for."""
     return CALLS[client % len(CALLS)]
 
 
 def executed(value: Value, clients: Iterable[int]) -> tuple[Value, dict[int, Value]]:
-    """What the key holds after the operations of these clients, and the result of each."""
+    """Execute the calls of `clients` in order. Return the final value and each client's result."""
     results = {}
     for client in clients:
         ((value, results[client]),) = MODEL.step(value, call_of(client))
@@ -48,37 +48,36 @@ def executed(value: Value, clients: Iterable[int]) -> tuple[Value, dict[int, Val
 
 
 class AtomicStore:
-    """One copy of one key; keys have nothing to do with each other."""
+    """A single copy of a single key, which suffices because keys are independent."""
 
     def __init__(self, clients: int = 2) -> None:
         self.clients = range(clients)
 
     def initial(self) -> State:
-        """Nobody has asked for anything."""
         return State(MODEL.initial(), (Asking(),) * len(self.clients))
 
     @action("clients")
     def invoke(self, state: State, client: int) -> State | None:
-        """A client asks."""
+        """A client invokes its operation."""
         if state.clients[client].phase != "idle":
             return None
         return State(state.value, put(state.clients, client, Asking("invoked")))
 
     def orders(self, state: State) -> list[tuple[int, ...]]:
-        """Some of those who wait, in some order."""
+        """Return every ordering of every nonempty subset of the waiting clients."""
         waiting = [client for client in self.clients if state.clients[client].phase == "invoked"]
         return [order for size in range(len(waiting)) for order in permutations(waiting, size + 1)]
 
     @action("orders")
     def take_effect(self, state: State, order: tuple[int, ...]) -> State:
-        """Operations take effect, one right after the other."""
+        """Some invoked operations take effect consecutively."""
         value, results = executed(state.value, order)
         clients = (Asking("done", results[each]) if each in results else state.clients[each] for each in self.clients)
         return State(value, tuple(clients))
 
     @action("clients")
     def complete(self, state: State, client: int) -> State | None:
-        """A client gets its result."""
+        """A client receives its result."""
         if state.clients[client].phase != "done":
             return None
         return State(state.value, put(state.clients, client, Asking("completed", state.clients[client].result)))

@@ -1,7 +1,7 @@
 """Paxos for a sequence of commands (Lamport, Paxos Made Simple, 2001, section 3).
 
-A promise holds for all slots. It need not tell how the acceptor has voted, since its votes in lower ballots stay as they are from then on.
-Promises and votes are on disk, and messages are never taken off the network.
+A promise covers all slots. It need not report the acceptor's votes, because its votes in lower ballots cannot change after it.
+Promises and votes are durable, and messages stay in the network forever.
 """
 
 from __future__ import annotations
@@ -13,23 +13,23 @@ from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
 
 Ballot: TypeAlias = tuple[Any, ...]
-"""A number, and whatever else makes it one proposer's own; `()` is below all."""
+"""A ballot number, optionally with a proposer's ID. `()` is lower than every ballot."""
 
 
 class Slot(Immutable):
-    """The command that was proposed in each ballot, and who has voted in which."""
+    """The proposals and votes of one slot, by ballot."""
 
     proposals: frozenset[tuple[Ballot, Hashable]] = frozenset()
     votes: frozenset[tuple[int, Ballot]] = frozenset()
 
     def last_vote(self, node: int, below: Ballot | None = None) -> Ballot:
-        """The highest ballot in which a node has voted."""
+        """Return the highest ballot in which `node` has voted, optionally below a bound."""
         ballots = [ballot for voter, ballot in self.votes if voter == node and (below is None or ballot < below)]
         return max(ballots, default=())
 
 
 class State(Immutable):
-    """For each node its highest ballot and how many slots it has applied; slots from 1 on; what was decided, and promised."""
+    """Each node's promised ballot and applied count, the slots (numbered from 1), and all decisions and promises."""
 
     promised: tuple[Ballot, ...]
     applied: tuple[int, ...]
@@ -39,7 +39,7 @@ class State(Immutable):
 
 
 class PaxosLog:
-    """Each ballot has a proposer of its own, who may propose one command for each slot."""
+    """Each ballot has its own proposer, which may propose one command per slot."""
 
     def __init__(self, nodes: int = 2, commands: int = 2, ballots: int = 2, slots: int = 1) -> None:
         self.nodes, self.slots, self.quorum = range(nodes), range(1, slots + 1), nodes // 2 + 1
@@ -48,11 +48,10 @@ class PaxosLog:
         self.snapshots = range(slots + 1)
 
     def initial(self) -> State:
-        """Nobody has promised anything."""
         return State(((),) * len(self.nodes), (0,) * len(self.nodes), (Slot(),) * len(self.slots))
 
     def outline(self, state: State) -> Hashable:
-        """Which kinds of node there are, by the age of their promise and of their vote in the first open slot; and its rivals."""
+        """Classify the nodes by the age of their promise and of their vote in the first open slot, and count its rival commands."""
         decided = dict(state.decided)
         slot = next((each for number, each in enumerate(state.slots, 1) if number not in decided), Slot())
         pairs = [(state.promised[node], slot.last_vote(node)) for node in self.nodes]
@@ -62,14 +61,14 @@ class PaxosLog:
 
     @action("nodes", "ballots")
     def promise(self, state: State, node: int, ballot: Ballot) -> State | None:
-        """Phase 1: a node will take part in no lower ballot."""
+        """Phase 1: a node promises to ignore lower ballots."""
         if ballot <= state.promised[node]:
             return None
         return replace(state, promised=put(state.promised, node, ballot), promises=state.promises | {(node, ballot)})
 
     @action("slots", "ballots", "commands")
     def propose(self, state: State, number: int, ballot: Ballot, command: Hashable) -> State | None:
-        """Phase 2a: once for a slot and a ballot."""
+        """Phase 2a: a proposer proposes a command, once per slot and ballot."""
         slot = state.slots[number - 1]
         votes = [slot.last_vote(node, ballot) for node in self.nodes if (node, ballot) in state.promises]
         if ballot in dict(slot.proposals):
@@ -80,12 +79,12 @@ class PaxosLog:
         return replace(state, slots=put(state.slots, number - 1, slot))
 
     def is_safe(self, slot: Slot, latest: Ballot, command: Hashable) -> bool:
-        """Whether the latest vote of a quorum that has promised was for this command, if there was any."""
+        """Return whether the latest vote in a quorum of promises, if there is one, was for `command`."""
         return not latest or (latest, command) in slot.proposals
 
     @action("nodes", "slots", "ballots")
     def accept(self, state: State, node: int, number: int, ballot: Ballot) -> State | None:
-        """Phase 2b: a node votes for what was proposed, unless it has promised not to."""
+        """Phase 2b: a node votes for a proposal, unless it has promised a higher ballot."""
         slot = state.slots[number - 1]
         if ballot < state.promised[node] or ballot not in dict(slot.proposals):
             return None
@@ -94,7 +93,7 @@ class PaxosLog:
 
     @action("slots", "commands")
     def decide(self, state: State, number: int, command: Hashable) -> State | None:
-        """Somebody learns that a command is chosen."""
+        """A learner learns that a command is chosen."""
         if (number, command) in state.decided:
             return state
         if not self.is_chosen(state.slots[number - 1], command):
@@ -102,20 +101,20 @@ class PaxosLog:
         return replace(state, decided=state.decided | {(number, command)})
 
     def is_chosen(self, slot: Slot, command: Hashable) -> bool:
-        """Whether a quorum has voted for it in one ballot."""
+        """Return whether a quorum has voted for `command` in one ballot."""
         ballots = [ballot for _, ballot in slot.votes if (ballot, command) in slot.proposals]
         return any(ballots.count(ballot) >= self.quorum for ballot in ballots)
 
     @action("nodes", "commands")
     def apply(self, state: State, node: int, command: Hashable) -> State | None:
-        """A node hands what is decided for the next slot to its state machine."""
+        """A node applies the command decided for its next slot."""
         if (state.applied[node] + 1, command) not in state.decided:
             return None
         return replace(state, applied=put(state.applied, node, state.applied[node] + 1))
 
     @action("nodes", "snapshots")
     def load(self, state: State, node: int, snapshot: int) -> State | None:
-        """A node goes on from a snapshot of slots that are decided: its own after a restart, or another one's."""
+        """A node loads a snapshot of decided slots: its own after a restart, or another node's."""
         if sum(number <= snapshot for number in dict(state.decided)) < snapshot:
             return None
         return replace(state, applied=put(state.applied, node, snapshot))
@@ -127,18 +126,16 @@ class PaxosLog:
 
 
 class ProposesAnything(PaxosLog):
-    """A proposer proposes what it likes, whatever nodes have voted for."""
+    """A proposer ignores earlier votes."""
 
     def is_safe(self, slot: Slot, latest: Ballot, command: Hashable) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
 class DecidesUnasked(PaxosLog):
-    """A proposer takes its command for chosen before anybody has voted."""
+    """A proposer treats its command as chosen without any votes."""
 
     def is_chosen(self, slot: Slot, command: Hashable) -> bool:
-        """Whether it was proposed."""
         return command in dict(slot.proposals).values()
 
 

@@ -1,7 +1,7 @@
-"""Paxos for one value (Lamport, Paxos Made Simple, 2001).
+"""Single-decree Paxos (Lamport, Paxos Made Simple, 2001).
 
-Promises and votes are on disk, so that the restart of an acceptor changes nothing. Messages are never taken off the network:
-one that is lost is one that nobody receives.
+Promises and votes are durable, so restarting an acceptor changes nothing. Messages stay in the network forever; a lost message
+is one that is never received.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ Vote: TypeAlias = tuple[int, str | None]
 """A ballot and a value."""
 
 NEVER: Final[Vote] = (0, None)
-"""The vote of who has not voted; ballots are counted from 1."""
+"""The last vote of an acceptor that has not voted. Ballots start at 1."""
 
 
 class Prepare(Immutable):
@@ -26,7 +26,7 @@ class Prepare(Immutable):
 
 
 class Promise(Immutable):
-    """Phase 1b: an acceptor will take part in no lower ballot; it tells how it voted last."""
+    """Phase 1b: an acceptor promises to ignore lower ballots, and reports its last vote."""
 
     acceptor: int
     ballot: int
@@ -49,7 +49,7 @@ class Accepted(Immutable):
 
 
 class State(Immutable):
-    """For each acceptor the highest ballot that it has seen, and its last vote; and all messages."""
+    """Each acceptor's highest ballot and last vote, and all messages sent."""
 
     promised: tuple[int, ...]
     votes: tuple[Vote, ...]
@@ -57,7 +57,7 @@ class State(Immutable):
 
 
 class Paxos:
-    """Each ballot has a proposer of its own, who may propose one value."""
+    """Each ballot has its own proposer, which may propose one value."""
 
     def __init__(self, acceptors: int = 3, values: int = 2, ballots: int = 2) -> None:
         self.acceptors, self.ballots = range(acceptors), range(1, ballots + 1)
@@ -69,7 +69,6 @@ class Paxos:
         }
 
     def initial(self) -> State:
-        """Nobody has promised anything."""
         return State(promised=(0,) * len(self.acceptors), votes=(NEVER,) * len(self.acceptors))
 
     @action("ballots")
@@ -95,7 +94,7 @@ class Paxos:
         return replace(state, messages=state.messages | {proposal})
 
     def is_safe(self, state: State, proposal: Propose) -> bool:
-        """Whether a quorum has promised, and the latest vote among them was for this value, if there was any."""
+        """Return whether a quorum has promised and its latest vote, if there is one, was for this value."""
         votes = [each.vote for each in state.messages if type(each) is Promise and each.ballot == proposal.ballot]
         return any(max(quorum)[1] in {None, proposal.value} for quorum in combinations(votes, self.quorum))
 
@@ -114,29 +113,26 @@ class Paxos:
         )
 
     def may_accept(self, state: State, acceptor: int, proposal: Propose) -> bool:
-        """Whether an acceptor has made no promise that forbids it."""
         return proposal.ballot >= state.promised[acceptor]
 
     @invariant
     def one_value_is_chosen(self, state: State) -> bool:
-        """A value is chosen when a quorum has voted for it in one ballot; there are no two of them."""
+        """At most one value is chosen, that is, accepted by a quorum in one ballot."""
         votes = [(each.ballot, each.value) for each in state.messages if type(each) is Accepted]
         return len({vote[1] for vote in votes if votes.count(vote) >= self.quorum}) <= 1
 
 
 class ForgetsPromises(Paxos):
-    """An acceptor votes in any ballot, whatever it has promised."""
+    """An acceptor votes in any ballot, regardless of its promises."""
 
     def may_accept(self, state: State, acceptor: int, proposal: Propose) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
 class IgnoresVotes(Paxos):
-    """A proposer proposes what it likes, whatever acceptors have voted for."""
+    """A proposer ignores the votes that acceptors report."""
 
     def is_safe(self, state: State, proposal: Propose) -> bool:
-        """Whether a quorum has promised."""
         promises = [each for each in state.messages if type(each) is Promise and each.ballot == proposal.ballot]
         return len(promises) >= self.quorum
 

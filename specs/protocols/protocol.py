@@ -1,4 +1,4 @@
-"""What a protocol is: a transition system in plain Python, which reads as its paper does.
+"""The building blocks of a protocol specification: a transition system written in plain Python.
 
     class State(Immutable):
         holder: int | None = None
@@ -18,18 +18,17 @@
         def held_by_a_process(self, state: State) -> bool:
             return state.holder is None or state.holder in self.processes
 
-A state is an immutable value that can be hashed. An action is a function of a state and of what is chosen: it answers the
-next state, or None where it is not possible. It has no luck of its own, so that a run is a list of steps, and replays.
+A state is an immutable, hashable value. An action is a function of a state and its parameters that returns the next state, or
+None if it is not enabled. Actions must be deterministic, so that a run can be replayed from its steps.
 
-Optional members, looked up by name:
+A protocol may also define these members:
 
-- `within(state) -> bool`: the bounds, with the meaning of TLC's CONSTRAINT: a state beyond them must keep the invariants, but
-  is not counted, and nothing goes on from it;
-- `unnamed(state)`: all that a state says but the names of equals, such as acceptors: states in which it is the same may be taken
-  for one;
-- `outline(state)`: what is left of a state without names and without numbers that only grow: the states that runs of a system reach
-  are counted by it;
-- `abstraction` and `view(state)`: a simpler protocol that this one refines, and its state that belongs to a state of this one.
+- `within(state) -> bool`: the bounds, like TLC's CONSTRAINT. A state outside them must satisfy the invariants, but is neither
+  counted nor expanded.
+- `unnamed(state)`: a canonical form for symmetry reduction, which omits the identities of interchangeable parts such as
+  acceptors.
+- `outline(state)`: an abstraction without identities and unbounded counters, by which coverage of the states is counted.
+- `abstraction` and `view(state)`: a simpler protocol that this one refines, and the refinement mapping to its states.
 """
 
 from __future__ import annotations
@@ -48,52 +47,55 @@ T = TypeVar("T")
 Fairness: TypeAlias = Literal["", "weak", "strong"]
 
 MARK: Final = "upheld"
-"""Under this name a function keeps what its decorator says of it."""
+"""The attribute in which a decorator stores its mark on a function."""
 
 
 @dataclass_transform(frozen_default=True)
 class Immutable(msgspec.Struct, frozen=True, gc=False, cache_hash=True):
-    """A base for states and messages: quick to make and to hash, and unequal to one of another class with the same fields."""
+    """A base class for states and messages: fast to create and hash, and never equal to an instance of another class."""
 
 
 class ActionMark(NamedTuple):
-    """What `action` says of a function."""
+    """The mark that `action` puts on a method."""
 
     choices: tuple[str | type, ...]
     fairness: Fairness
 
 
 class InvariantMark(NamedTuple):
-    """What `invariant` says of a function."""
+    """The mark that `invariant` puts on a method."""
 
 
 class EventuallyMark(NamedTuple):
-    """What `eventually` says of a function."""
+    """The mark that `eventually` puts on a method."""
 
     after: str
 
 
 def action(*choices: str | type, fair: Fairness = "") -> Callable[[F], F]:
-    """Marks what can happen.
+    """Mark a method as an action of the protocol.
 
     Args:
-        choices: for each parameter after the state, where it is chosen from: the name of an attribute of the protocol, which is
-            a collection or a method that makes one from the state; or a class, for all of its kind among `state.messages`.
-        fair: `weak`: with the same choices it is not possible for ever without being done; `strong`: nor again and again.
+        choices: The domain of each parameter after the state. A string names an attribute of the protocol: a
+            collection, or a
+            method that computes one from the state. A class selects its instances in `state.messages`.
+        fair: The fairness for each choice of parameters. A `weak` step is eventually taken if it stays enabled, and a
+            `strong`
+            step if it is enabled infinitely often.
     """
     return _marked(ActionMark(choices, fair))
 
 
 def invariant(rule: F) -> F:
-    """Marks what must be true in every state."""
+    """Mark a method as an invariant, which must hold in every reachable state."""
     return _marked(InvariantMark())(rule)
 
 
 def eventually(*, after: str = "") -> Callable[[F], F]:
-    """Marks what must come true again and again, as long as fair actions are treated fairly.
+    """Mark a method as a liveness property, which must hold infinitely often in every fair run.
 
     Args:
-        after: the name of a method that tells from a state whether it must come true then or later; by default always.
+        after: The name of a state predicate. If given, the property must hold at or after each state that satisfies it.
     """
     return _marked(EventuallyMark(after))
 
@@ -107,5 +109,5 @@ def _marked(mark: Any) -> Callable[[F], F]:
 
 
 def put(values: tuple[T, ...], index: int, value: T) -> tuple[T, ...]:
-    """The tuple with another value at that place."""
+    """Return a copy of the tuple `values` with `value` at `index`."""
     return (*values[:index], value, *values[index + 1 :])

@@ -1,6 +1,7 @@
-"""A register that a majority keeps, with one writer (Attiya, Bar-Noy and Dolev, Sharing Memory Robustly in Message-Passing Systems, 1995).
+"""The single-writer ABD register (Attiya, Bar-Noy and Dolev, Sharing Memory Robustly in Message-Passing Systems, 1995).
 
-A value is the number of its write. That a replica has a value, or a later one, stays true, so that nobody need send it: it is looked up.
+A value is the sequence number of its write. Replicas only move to later values, so acknowledgements are not modeled as messages:
+clients read the replicas' state directly.
 """
 
 from __future__ import annotations
@@ -13,13 +14,13 @@ from .specification import Specification
 
 
 class Store(Immutable):
-    """All replicas are asked to keep a value, unless they have a later one."""
+    """A request to all replicas to store a value, unless they have a later one."""
 
     value: int
 
 
 class Reader(Immutable):
-    """Whom a reader has heard, the latest value among that, and the latest that was read or written when it began."""
+    """A reader's phase, the replicas that replied, their latest value, and the latest completed value when it began."""
 
     phase: Literal["idle", "asking", "storing", "done"] = "idle"
     heard: frozenset[int] = frozenset()
@@ -28,7 +29,7 @@ class Reader(Immutable):
 
 
 class State(Immutable):
-    """What replicas keep, how many writes were begun, whether one is going on, the latest value that is known, readers, messages."""
+    """The replicas' values, the readers, the writer's progress, the latest completed value, and all messages sent."""
 
     copies: tuple[int, ...]
     readers: tuple[Reader, ...]
@@ -39,26 +40,24 @@ class State(Immutable):
 
 
 class QuorumRegister:
-    """Each reader reads once."""
+    """One writer, and readers that each read once."""
 
     def __init__(self, replicas: int = 3, readers: int = 2, writes: int = 1) -> None:
         self.replicas, self.readers, self.writes = range(replicas), range(readers), writes
 
     def initial(self) -> State:
-        """The register holds 0."""
         return State(copies=(0,) * len(self.replicas), readers=(Reader(),) * len(self.readers))
 
     def is_quorum(self, replicas: Sequence[int] | frozenset[int]) -> bool:
-        """Whether they are a majority."""
         return 2 * len(replicas) > len(self.replicas)
 
     def is_kept(self, state: State, value: int) -> bool:
-        """Whether a quorum has this value, or a later one."""
+        """Return whether a quorum has this value or a later one."""
         return self.is_quorum([copy for copy in state.copies if copy >= value])
 
     @action()
     def begin_write(self, state: State) -> State | None:
-        """The writer sends the next value to all."""
+        """The writer sends the next value to all replicas."""
         if state.is_writing or state.writes == self.writes:
             return None
         value = state.writes + 1
@@ -66,28 +65,28 @@ class QuorumRegister:
 
     @action("replicas", Store)
     def store(self, state: State, replica: int, message: Store) -> State | None:
-        """A replica keeps a value that is later than its own."""
+        """A replica stores a value that is later than its own."""
         if message.value <= state.copies[replica]:
             return None
         return replace(state, copies=put(state.copies, replica, message.value))
 
     @action()
     def end_write(self, state: State) -> State | None:
-        """The write is done when a quorum has the value."""
+        """The write completes once a quorum has the value."""
         if not state.is_writing or not self.is_kept(state, state.writes):
             return None
         return replace(state, is_writing=False, known=max(state.known, state.writes))
 
     @action("readers")
     def begin_read(self, state: State, number: int) -> State | None:
-        """A reader asks all replicas."""
+        """A reader queries all replicas."""
         if state.readers[number].phase != "idle":
             return None
         return replace(state, readers=put(state.readers, number, Reader("asking", due=state.known)))
 
     @action("readers", "replicas")
     def hear(self, state: State, number: int, replica: int) -> State | None:
-        """A replica answers with its value."""
+        """A replica replies with its value."""
         reader = state.readers[number]
         if reader.phase != "asking" or replica in reader.heard:
             return None
@@ -97,7 +96,7 @@ class QuorumRegister:
 
     @action("readers")
     def write_back(self, state: State, number: int) -> State | None:
-        """A reader that has heard a quorum sends the latest value to all."""
+        """A reader with replies from a quorum sends the latest value to all replicas."""
         reader = state.readers[number]
         if reader.phase != "asking" or not self.is_quorum(reader.heard):
             return None
@@ -106,7 +105,7 @@ class QuorumRegister:
 
     @action("readers")
     def end_read(self, state: State, number: int) -> State | None:
-        """The read is done when a quorum has what it answers."""
+        """The read completes once a quorum has its value."""
         reader = state.readers[number]
         if reader.phase != "storing" or not self.may_answer(state, reader.value):
             return None
@@ -114,28 +113,26 @@ class QuorumRegister:
         return replace(state, readers=readers, known=max(state.known, reader.value))
 
     def may_answer(self, state: State, value: int) -> bool:
-        """Whether whoever reads from now on will hear of the value."""
+        """Return whether every later read will see the value."""
         return self.is_kept(state, value)
 
     @invariant
     def reads_are_fresh(self, state: State) -> bool:
-        """No read answers less than what was read or written before it began."""
+        """No read returns a value older than one read or written before it began."""
         return all(reader.value >= reader.due for reader in state.readers if reader.phase == "done")
 
 
 class AnswersEarly(QuorumRegister):
-    """A reader answers what it has heard, whoever else has it."""
+    """A reader returns without waiting for its write-back."""
 
     def may_answer(self, state: State, value: int) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
 class AsksTooFew(QuorumRegister):
-    """A third of the replicas is taken for a quorum."""
+    """A third of the replicas counts as a quorum."""
 
     def is_quorum(self, replicas: Sequence[int] | frozenset[int]) -> bool:
-        """Whether they are a third."""
         return 3 * len(replicas) >= len(self.replicas)
 
 

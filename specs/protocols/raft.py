@@ -1,7 +1,7 @@
 """Raft with logs and restarts (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014).
 
-An entry is the term in which it was proposed, and a leader sends its whole log. No message is ever taken off the network: one that
-is lost is one that nobody looks at. So votes and acknowledgements are counted there.
+An entry is represented by the term in which it was proposed, and a leader sends its whole log. Messages stay in the network
+forever, so votes and acknowledgements are counted there; a lost message is one that is never received.
 """
 
 from __future__ import annotations
@@ -15,22 +15,21 @@ from .specification import Specification
 
 
 class Raft(ElectionSafety):
-    """Nodes restart, and become candidates, whenever they like."""
+    """Nodes restart and time out at arbitrary times."""
 
     def __init__(self, nodes: int = 3, terms: int = 2, entries: int = 1) -> None:
         self.nodes, self.terms, self.entries = range(nodes), terms, entries
 
     def initial(self) -> State:
-        """All follow nobody in term 0, and have an empty log."""
         return State(nodes=(Node(),) * len(self.nodes))
 
     def within(self, state: State) -> bool:
-        """No node is in a later term, or has more entries."""
+        """Bound the terms and the log lengths."""
         return all(node.term <= self.terms and len(node.log) <= self.entries for node in state.nodes)
 
     @action("nodes")
     def time_out(self, state: State, number: int) -> State | None:
-        """A node that hears from no leader becomes a candidate in the next term, and votes for itself."""
+        """A node times out, becomes a candidate in the next term and votes for itself."""
         node = state.nodes[number]
         if node.role == "leader":
             return None
@@ -40,7 +39,7 @@ class Raft(ElectionSafety):
 
     @action("nodes", RequestVote)
     def vote(self, state: State, number: int, request: RequestVote) -> State | None:
-        """A node votes for the first candidate of a term that has all that may be committed."""
+        """A node votes for the first candidate of a term whose log is up to date."""
         voter, answer = in_term(state.nodes[number], request.term), set[Vote]()
         if number == request.candidate or request.term < voter.term:
             return None
@@ -49,12 +48,12 @@ class Raft(ElectionSafety):
         return State(put(state.nodes, number, voter), state.messages | answer)
 
     def may_lead(self, log: Log, of_voter: Log) -> bool:
-        """Whether a log is at least as up-to-date as that of the voter (section 5.4.1)."""
+        """Return whether `log` is at least as up-to-date as the voter's (section 5.4.1)."""
         return (log[-1:], len(log)) >= (of_voter[-1:], len(of_voter))
 
     @action("nodes")
     def lead(self, state: State, number: int) -> State | None:
-        """A candidate with the votes of a majority leads; one of them is its own."""
+        """A candidate with a majority of votes, including its own, becomes leader."""
         node = state.nodes[number]
         votes = sum(Vote(node.term, voter, number) in state.messages for voter in self.nodes)
         if node.role != "candidate" or 2 * (votes + 1) <= len(self.nodes):
@@ -63,7 +62,7 @@ class Raft(ElectionSafety):
 
     @action("nodes")
     def propose(self, state: State, number: int) -> State | None:
-        """A leader takes a command from a client, and tells everybody, itself included."""
+        """A leader appends a client's command and sends its log to all nodes."""
         node = state.nodes[number]
         if node.role != "leader":
             return None
@@ -73,7 +72,7 @@ class Raft(ElectionSafety):
 
     @action("nodes", Append)
     def append(self, state: State, number: int, message: Append) -> State | None:
-        """A node takes over what its leader has, unless it has it already."""
+        """A node adopts its leader's log, unless it already has it."""
         node = in_term(state.nodes[number], message.term)
         if node.role == "leader" or message.term < node.term:
             return None
@@ -83,12 +82,12 @@ class Raft(ElectionSafety):
 
     @action("nodes")
     def restart(self, state: State, number: int) -> State:
-        """A node comes back with what is on its disk."""
+        """A node restarts with its durable state."""
         return replace(state, nodes=put(state.nodes, number, replace(state.nodes[number], role="follower")))
 
     @invariant
     def leaders_are_complete(self, state: State) -> bool:
-        """A leader has all that a majority acknowledged in an earlier term, and is thus committed (figure 3)."""
+        """A leader has every entry that was committed in an earlier term (figure 3)."""
         acks = [each.message for each in state.messages if type(each) is Appended]
         committed = [each for each in acks if 2 * acks.count(each) > len(self.nodes)]
         leaders = [node for node in state.nodes if node.role == "leader"]
@@ -101,7 +100,7 @@ class Raft(ElectionSafety):
 
 
 def in_term(node: Node, term: int) -> Node:
-    """The node, which follows nobody yet if the term is new to it."""
+    """Return the node as a follower in `term` if that term is later than its own."""
     return Node(term, None, node.log) if term > node.term else node
 
 
@@ -109,7 +108,6 @@ class IgnoresLogs(Raft):
     """A node votes for a candidate that lacks entries."""
 
     def may_lead(self, log: Log, of_voter: Log) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
@@ -117,7 +115,7 @@ class LogNotOnDisk(Raft):
     """A node forgets its log when it restarts."""
 
     def restart(self, state: State, number: int) -> State:
-        """It comes back with its term and its vote."""
+        """A node restarts with only its term and vote."""
         node = state.nodes[number]
         return replace(state, nodes=put(state.nodes, number, Node(node.term, node.voted_for)))
 

@@ -1,7 +1,6 @@
-"""The election of a leader in Raft, without logs (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014).
+"""Raft leader election without logs (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014).
 
-Messages are never taken off the network: one that is lost is one that nobody receives. A node that restarts knows its term and
-its vote, which are on disk, and nothing else.
+Messages stay in the network forever; a lost message is one that is never received. Only a node's term and vote survive a restart.
 """
 
 from __future__ import annotations
@@ -11,9 +10,11 @@ from typing import Any, Final, Literal
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
 
+__all__ = ["SPEC", "Election", "Node", "RequestVote", "State", "Vote"]
+
 
 class RequestVote(Immutable):
-    """A candidate asks everybody for a vote."""
+    """A candidate's request for votes, sent to all nodes."""
 
     term: int
     candidate: int
@@ -28,7 +29,7 @@ class Vote(Immutable):
 
 
 class Node(Immutable):
-    """What a node knows; the votes are those that it got."""
+    """The state of a node. `votes` holds the votes that it has received."""
 
     term: int = 0
     voted_for: int | None = None
@@ -37,39 +38,38 @@ class Node(Immutable):
 
 
 class State(Immutable):
-    """All nodes, and all messages."""
+    """The nodes and all messages sent."""
 
     nodes: tuple[Node, ...]
     messages: frozenset[RequestVote | Vote] = frozenset()
 
 
 class ElectionSafety:
-    """What holds in every Raft whose nodes have a term and a role."""
+    """The election safety invariant, for any Raft whose nodes have a term and a role."""
 
     @invariant
     def one_leader_in_a_term(self, state: Any) -> bool:
-        """Election safety (figure 3 of the paper)."""
+        """Each term has at most one leader (election safety, figure 3)."""
         terms = [node.term for node in state.nodes if node.role == "leader"]
         return len(terms) == len(set(terms))
 
 
 class Election(ElectionSafety):
-    """Nodes become candidates whenever they like."""
+    """Nodes time out and become candidates at arbitrary times."""
 
     def __init__(self, nodes: int = 3, terms: int = 2) -> None:
         self.nodes, self.terms = range(nodes), terms
 
     def initial(self) -> State:
-        """All follow nobody in term 0."""
         return State(nodes=(Node(),) * len(self.nodes))
 
     def within(self, state: State) -> bool:
-        """No node is in a later term."""
+        """Bound the terms."""
         return all(node.term <= self.terms for node in state.nodes)
 
     @action("nodes")
     def time_out(self, state: State, node: int) -> State | None:
-        """A node that hears from no leader becomes a candidate in the next term, and votes for itself."""
+        """A node times out, becomes a candidate in the next term and votes for itself."""
         if state.nodes[node].role == "leader":
             return None
         term = state.nodes[node].term + 1
@@ -88,7 +88,6 @@ class Election(ElectionSafety):
         return State(put(state.nodes, node, voter), state.messages | {answer})
 
     def may_vote(self, voter: Node, request: RequestVote) -> bool:
-        """Whether the term is new to the voter, or its vote in this term is still free."""
         is_free = voter.voted_for in {None, request.candidate}
         return request.term > voter.term or (request.term == voter.term and is_free)
 
@@ -102,12 +101,11 @@ class Election(ElectionSafety):
         return replace(state, nodes=put(state.nodes, vote.candidate, candidate))
 
     def is_counted(self, candidate: Node, vote: Vote) -> bool:
-        """Whether it was given in this term."""
         return vote.term == candidate.term
 
     @action("nodes")
     def lead(self, state: State, node: int) -> State | None:
-        """A candidate with the votes of a majority leads."""
+        """A candidate with a majority of votes becomes leader."""
         candidate = state.nodes[node]
         if candidate.role != "candidate" or 2 * len(candidate.votes) <= len(self.nodes):
             return None
@@ -115,27 +113,24 @@ class Election(ElectionSafety):
 
     @action("nodes")
     def restart(self, state: State, node: int) -> State:
-        """A node comes back with what is on its disk."""
+        """A node restarts with its durable state."""
         return replace(state, nodes=put(state.nodes, node, self.restored(state.nodes[node])))
 
     def restored(self, node: Node) -> Node:
-        """Its term and its vote."""
         return Node(node.term, node.voted_for)
 
 
 class VoteNotOnDisk(Election):
-    """A node forgets for whom it has voted when it restarts."""
+    """A node forgets its vote when it restarts."""
 
     def restored(self, node: Node) -> Node:
-        """Its term."""
         return Node(node.term)
 
 
 class CountsOldVotes(Election):
-    """A candidate counts a vote that it got in an earlier term."""
+    """A candidate counts votes from earlier terms."""
 
     def is_counted(self, candidate: Node, vote: Vote) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 

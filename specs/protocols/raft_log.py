@@ -1,9 +1,9 @@
-"""Raft entry by entry, with commitment, snapshots and changes of members (Ongaro, Consensus: Bridging Theory and Practice, 2014).
+"""Raft with per-entry replication, snapshots and membership changes (Ongaro, Consensus: Bridging Theory and Practice, 2014).
 
-Its steps are as small as those that a program logs. No message is ever taken off the network, and whatever a leader has in its log is
-on the way to everybody. A node that is down is one that does nothing until it restarts.
+The steps are as fine-grained as those that an implementation logs. Messages stay in the network forever, and every entry in a
+leader's log is available to all nodes. A crashed node is one that takes no step until it restarts.
 
-Chapter 3 is in `raft_log_elections` and `raft_log_replication`; here are the members of chapter 4 and the snapshots of chapter 5.
+`raft_log_elections` and `raft_log_replication` cover chapter 3. This module adds membership (chapter 4) and snapshots (chapter 5).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from .specification import Specification
 
 
 class RaftLog(Replication):
-    """The first nodes are the founders; a leader lets one node join or leave at a time."""
+    """The first `founders` nodes form the initial cluster, and a leader adds or removes one node at a time."""
 
     def __init__(self, nodes: int = 2, founders: int = 3, terms: int = 2, entries: int = 1) -> None:
         self.nodes, self.terms, self.indices = range(nodes), range(terms + 1), range(entries + 1)
@@ -26,16 +26,15 @@ class RaftLog(Replication):
         self.commands: Sequence[Hashable] = (None,)
 
     def initial(self) -> State:
-        """All follow nobody in term 0, and have an empty log."""
         empty = Entries(changes=((0, self.founders),))
         return State(nodes=(Node(empty),) * len(self.nodes), committed=empty)
 
     def within(self, state: State) -> bool:
-        """No node is in a later term, or has more entries."""
+        """Bound the terms and the log lengths."""
         return all(node.term in self.terms and node.log.length in self.indices for node in state.nodes)
 
     def outline(self, state: State) -> Hashable:
-        """Which kinds of node there are: by role, vote and membership, and how term and log stand to the latest; and its rivals."""
+        """Classify the nodes by role, vote, membership and the lag of their term and log, and count the latest candidates."""
         latest, committed = len(state.terms) - 1, state.committed
         kinds = frozenset(
             (
@@ -53,7 +52,7 @@ class RaftLog(Replication):
 
     @action("nodes", "nodes")
     def change(self, state: State, number: int, other: int) -> State | None:
-        """A leader lets a node join or leave, once an entry of its term and the last change are committed (section 4.1)."""
+        """A leader adds or removes a node, once the last change and an entry of its term are committed (section 4.1)."""
         node = state.nodes[number]
         last_change, members = node.log.changes[-1]
         if node.role != "leader" or members == {other}:
@@ -64,7 +63,7 @@ class RaftLog(Replication):
 
     @action("nodes", "indices")
     def install(self, state: State, number: int, index: int) -> State | None:
-        """A follower takes a snapshot from its leader, and keeps the entries that go on from it (section 5.1)."""
+        """A follower installs its leader's snapshot, and keeps any entries that extend it (section 5.1)."""
         node = state.nodes[number]
         of_leader = state.terms[node.term].log
         if node.role == "leader" or index <= node.commit:
@@ -76,7 +75,7 @@ class RaftLog(Replication):
 
     @action("nodes", "indices")
     def restart(self, state: State, number: int, snapshot: int) -> State | None:
-        """A node comes back with what is on its disk, where a snapshot may stand for what it knew to be committed."""
+        """A node restarts with its durable state, and optionally a snapshot of committed entries."""
         node = state.nodes[number]
         if snapshot > node.commit:
             return None
@@ -87,15 +86,13 @@ class VotesForAll(RaftLog):
     """A node votes for every candidate of a term."""
 
     def is_free_for(self, node: Node, candidate: int) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
 class DeletesWhatAgrees(RaftLog):
-    """A follower deletes entries that its leader has, too."""
+    """A follower deletes entries that match its leader's."""
 
     def conflicts(self, node: Node, of_leader: Entries, index: int) -> bool:  # noqa: ARG002
-        """Whether it follows."""
         return node.role == "follower"
 
 

@@ -1,4 +1,4 @@
-"""Who leads a Raft that copies its log entry by entry (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 3.4)."""
+"""The leader election of `RaftLog` (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 3.4)."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from .raft_log_state import Node, State, Term
 
 
 class Elections(ElectionSafety):
-    """The part of `RaftLog` that is about terms and votes."""
+    """The actions of `RaftLog` for terms and votes."""
 
     @action("nodes")
     def time_out(self, state: State, number: int) -> State | None:
-        """A node that is or was a member becomes a candidate in the next term, and votes for itself."""
+        """A current or former member becomes a candidate in the next term and votes for itself."""
         node = state.nodes[number]
         if not any(number in members for _, members in node.log.changes):
             return None
@@ -26,7 +26,7 @@ class Elections(ElectionSafety):
 
     @action("nodes", "terms")
     def hear(self, state: State, number: int, term: int) -> State | None:
-        """Whoever hears of a later term is in it, and follows nobody yet (section 3.3)."""
+        """A node learns of a later term and becomes a follower in it (section 3.3)."""
         node = state.nodes[number]
         if not node.term < term < len(state.terms):
             return None
@@ -34,7 +34,7 @@ class Elections(ElectionSafety):
 
     @action("nodes", "nodes")
     def vote(self, state: State, number: int, candidate: int) -> State | None:
-        """A node votes for one candidate of its term, and only if that has all that may be committed (section 3.6.1)."""
+        """A node votes for one candidate per term, if that candidate's log is up to date (section 3.6.1)."""
         node = state.nodes[number]
         last = dict(state.terms[node.term].candidates).get(candidate)
         if not self.is_free_for(node, candidate):
@@ -44,12 +44,11 @@ class Elections(ElectionSafety):
         return state.having(number, replace(node, voted_for=candidate), Vote(node.term, number, candidate))
 
     def is_free_for(self, node: Node, candidate: int) -> bool:
-        """Whether it has voted for nobody else in its term."""
         return node.voted_for in {None, candidate}
 
     @action("nodes")
     def lead(self, state: State, number: int) -> State | None:
-        """A candidate with the votes of a majority of its members leads."""
+        """A candidate with votes from a majority of its members becomes leader."""
         node = state.nodes[number]
         votes = (Vote(node.term, member, number) for member in node.log.members)
         if node.role != "candidate" or not are_most_sent(votes, state):
@@ -58,6 +57,6 @@ class Elections(ElectionSafety):
 
 
 def are_most_sent(messages: Iterable[Hashable], state: State) -> bool:
-    """Whether more than half of these were sent."""
+    """Return whether a majority of `messages` was sent."""
     sent = [message in state.messages for message in messages]
     return 2 * sum(sent) > len(sent)

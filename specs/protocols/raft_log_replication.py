@@ -1,4 +1,4 @@
-"""How entries are copied, committed and applied (Ongaro, Consensus: Bridging Theory and Practice, 2014, sections 3.5 and 3.6)."""
+"""The log replication of `RaftLog` (Ongaro, Consensus: Bridging Theory and Practice, 2014, sections 3.5 and 3.6)."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from .raft_log_state import Entries, HasStored, LogEntry, Node, State
 
 
 class Replication(Elections):
-    """The part of `RaftLog` that is the basic algorithm: members stay, and logs are kept whole."""
+    """The basic Raft algorithm, without membership changes or snapshots."""
 
     @action("nodes", "commands")
     def propose(self, state: State, number: int, command: Hashable) -> State | None:
-        """A leader puts a command at the end of its log."""
+        """A leader appends a command to its log."""
         node = state.nodes[number]
         if node.role != "leader":
             return None
@@ -22,7 +22,7 @@ class Replication(Elections):
 
     @action("nodes", "indices")
     def commit(self, state: State, number: int, index: int) -> State | None:
-        """A leader commits an entry of its own term that a majority has stored, and with it all before (section 3.6.2)."""
+        """A leader commits up to an entry of its own term that a majority has stored (section 3.6.2)."""
         node = state.nodes[number]
         if node.role != "leader" or index <= node.commit:
             return None
@@ -36,19 +36,19 @@ class Replication(Elections):
 
     @action("nodes", LogEntry)
     def append(self, state: State, number: int, entry: LogEntry) -> State | None:
-        """A node takes the next entry from the leader of its term, if their logs agree so far (section 3.5)."""
+        """A node appends its leader's next entry, if their logs match up to it (section 3.5)."""
         node = state.nodes[number]
         of_leader = state.terms[node.term].log
         if of_leader is None or of_leader.term_at(entry.index) != entry.term or entry not in state.messages:
             return None
         if entry.index != node.log.length + 1 or not node.log.agrees(of_leader, node.log.length):
             return None
-        answer = [HasStored(number, entry.index, entry.term)] if entry.term == node.term else []
-        return state.having(number, replace(node, role="follower", log=of_leader.up_to(entry.index)), *answer)
+        reply = [HasStored(number, entry.index, entry.term)] if entry.term == node.term else []
+        return state.having(number, replace(node, role="follower", log=of_leader.up_to(entry.index)), *reply)
 
     @action("nodes", "indices")
     def truncate(self, state: State, number: int, index: int) -> State | None:
-        """A node deletes an entry that the leader of its term does not have, and all that follow it."""
+        """A node deletes an entry that its leader does not have, and all later entries."""
         node = state.nodes[number]
         of_leader = state.terms[node.term].log
         if of_leader is None or not 0 < index <= node.log.length or not self.conflicts(node, of_leader, index):
@@ -56,7 +56,6 @@ class Replication(Elections):
         return state.having(number, replace(node, role="follower", log=node.log.up_to(index - 1)))
 
     def conflicts(self, node: Node, of_leader: Entries, index: int) -> bool:
-        """Whether the leader has another entry there, or none."""
         return not node.log.agrees(of_leader, index)
 
     @action("nodes", "indices")
@@ -69,7 +68,7 @@ class Replication(Elections):
 
     @action("nodes")
     def apply(self, state: State, number: int) -> State | None:
-        """A node hands the next committed entry to its state machine."""
+        """A node applies the next committed entry."""
         node = state.nodes[number]
         if node.applied >= node.commit:
             return None
@@ -77,7 +76,7 @@ class Replication(Elections):
 
     @invariant
     def leaders_are_complete(self, state: State) -> bool:
-        """A leader has all that was committed in earlier terms."""
+        """A leader has every entry that was committed in an earlier term."""
         term, index = state.committed.last
         return all(
             node.log.term_at(index) == term for node in state.nodes if node.role == "leader" and node.term > term
@@ -85,13 +84,13 @@ class Replication(Elections):
 
     @invariant
     def committed_entries_agree(self, state: State) -> bool:
-        """What two nodes know to be committed is the same, as far as both know it."""
+        """Any two nodes agree on the entries that both know to be committed."""
         return all(node.log.agrees(state.committed, node.commit) for node in state.nodes)
 
 
 def proposed(state: State, number: int, command: Hashable, members: frozenset[int]) -> State:
-    """The state in which a leader has one more entry, and has told everybody, itself included."""
+    """Return the state after a leader appends an entry, stores it and sends it to all nodes."""
     node = state.nodes[number]
     log = node.log.longer(node.term, members)
-    said = LogEntry(log.length, node.term, command), HasStored(number, log.length, node.term)
-    return state.having(number, replace(node, log=log), *said).led(node.term, log)
+    sent = LogEntry(log.length, node.term, command), HasStored(number, log.length, node.term)
+    return state.having(number, replace(node, log=log), *sent).led(node.term, log)

@@ -1,4 +1,4 @@
-"""What the nodes of a Raft know that copies its log entry by entry; no part of it takes longer to copy as logs grow."""
+"""The state of `RaftLog`, represented so that the cost of copying it does not grow with the number of entries."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from .raft_election import Vote
 
 
 class Entries(Immutable):
-    """A log without its commands, which index and term stand for.
+    """A run-length encoded log. Commands are omitted, because an index and a term identify an entry.
 
     Attributes:
-        begins: the index of the first entry of each term, with that term.
-        changes: the index of each entry that changes the members, with these; the founders stand at 0.
+        begins: The index of the first entry of each term, with that term.
+        changes: The index of each membership change, with the new members. The initial members have index 0.
     """
 
     length: int = 0
@@ -24,40 +24,39 @@ class Entries(Immutable):
 
     @property
     def last(self) -> tuple[int, int]:
-        """Term and index of the last entry: the greater they are, the more up-to-date is the log."""
+        """The term and index of the last entry. A greater pair means a more up-to-date log."""
         return self.begins[-1][1], self.length
 
     @property
     def members(self) -> frozenset[int]:
-        """Those of the last change, committed or not."""
+        """The members after the last change, whether or not it is committed."""
         return self.changes[-1][1]
 
     def term_at(self, index: int) -> int | None:
-        """The term of that entry, from 1 on; None: the log is shorter."""
+        """Return the term of the entry at `index` (from 1), or None if the log is shorter."""
         return self.begins[bisect(self.begins, (index + 1,)) - 1][1] if index <= self.length else None
 
     def agrees(self, other: Entries, index: int) -> bool:
-        """Whether both have the same entry there, and so the same ones before it (section 5.3)."""
+        """Return whether both logs have the same entry at `index`, and therefore the same prefix (section 5.3)."""
         if index > self.length or index > other.length:
             return False
         return self.begins is other.begins or self.term_at(index) == other.term_at(index)
 
     def up_to(self, index: int) -> Entries:
-        """Its first entries."""
         if index == self.length:
             return self
         end = (index + 1,)
         return Entries(index, self.begins[: bisect(self.begins, end)], self.changes[: bisect(self.changes, end)])
 
     def longer(self, term: int, members: frozenset[int]) -> Entries:
-        """The log with one more entry, after which these are the members."""
+        """Return the log with one more entry, after which the cluster has these `members`."""
         index = self.length + 1
         begins = self.begins if term == self.begins[-1][1] else (*self.begins, (index, term))
         return Entries(index, begins, self.changes if members == self.members else (*self.changes, (index, members)))
 
 
 class LogEntry(Immutable):
-    """The leader of a term tells what it has put at an index; None is no command."""
+    """A leader's message with one entry. A command of None is a no-op."""
 
     index: int
     term: int
@@ -65,7 +64,7 @@ class LogEntry(Immutable):
 
 
 class HasStored(Immutable):
-    """A node tells the leader of a term that it has an entry of that term on its disk."""
+    """A node's acknowledgement that it has stored an entry of the leader's term."""
 
     node: int
     index: int
@@ -73,14 +72,14 @@ class HasStored(Immutable):
 
 
 class Term(Immutable):
-    """Who stood in a term, each with the last entry that it had; and the log of its leader, if it had one."""
+    """The candidates of a term with their last entries, and the log of its leader if it had one."""
 
     candidates: frozenset[tuple[int, tuple[int, int]]] = frozenset()
     log: Entries | None = None
 
 
 class Node(Immutable):
-    """What a node knows; log, term and vote are on its disk."""
+    """The state of a node. Its log, term and vote are durable."""
 
     log: Entries
     term: int = 0
@@ -91,18 +90,18 @@ class Node(Immutable):
 
 
 class State(Immutable):
-    """All nodes, the longest log that a leader has found committed, all terms from 0 on, and all messages."""
+    """The nodes, the longest committed log, the terms (from 0), and all messages sent."""
 
     nodes: tuple[Node, ...]
     committed: Entries
     terms: tuple[Term, ...] = (Term(),)
     messages: frozenset[Vote | LogEntry | HasStored] = frozenset()
 
-    def having(self, number: int, node: Node, *said: Vote | LogEntry | HasStored) -> Self:
-        """The same where a node has become so, and has said this."""
-        messages = self.messages | {*said} if said else self.messages
+    def having(self, number: int, node: Node, *sent: Vote | LogEntry | HasStored) -> Self:
+        """Return the state with node `number` replaced and the messages `sent` added."""
+        messages = self.messages | {*sent} if sent else self.messages
         return replace(self, nodes=put(self.nodes, number, node), messages=messages)
 
     def led(self, term: int, log: Entries) -> Self:
-        """The same where the leader of that term has this log."""
+        """Return the state with `log` as the log of the leader of `term`."""
         return replace(self, terms=put(self.terms, term, Term(self.terms[term].candidates, log)))

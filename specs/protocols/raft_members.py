@@ -1,7 +1,7 @@
-"""Raft whose members join and leave one at a time (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.1).
+"""Raft with single-server membership changes (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.1).
 
-A node hears a message in one step and answers it in another, as programs log them. A change of the members counts once it is applied,
-as in etcd. No message is ever taken off the network: one that is lost is one that nobody hears.
+A node receives a message in one step and replies in another, as implementations log it. As in etcd, a membership change takes
+effect when it is applied. Messages stay in the network forever; a lost message is one that is never received.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from .specification import Specification
 
 
 class RaftMembers:
-    """The founders begin with a log in which they join; whoever comes later gets it from a leader."""
+    """The founders start with a log that adds them to the cluster. Nodes that join later receive it from a leader."""
 
     def __init__(
         self, founders: int = 1, joiners: int = 1, terms: int = 2, entries: int = 1, messages: int = 4
@@ -27,11 +27,10 @@ class RaftMembers:
         self.answers, self.messages = (True, False), messages
 
     def initial(self) -> State:
-        """Nobody has done anything."""
         return State()
 
     def within(self, state: State) -> bool:
-        """No node is in a later term, or has more entries, and no more messages were sent."""
+        """Bound the terms, the log lengths and the number of messages."""
         if len(state.messages) > self.messages:
             return False
         most = len(self.founders) + self.entries
@@ -39,7 +38,7 @@ class RaftMembers:
 
     @action("nodes", "first_logs")
     def found(self, state: State, name: int, founders: tuple[int, ...]) -> State | None:
-        """A founder takes note of one more founder; the log in which all of them join is committed from the first term on."""
+        """A founder applies the addition of the next founder; these entries are committed from term 1."""
         node, log = state.node(name), tuple(Entry(1, joins=founder) for founder in founders)
         if node.term != 1 or node.log not in {(), log} or node.applied:
             return None
@@ -50,7 +49,7 @@ class RaftMembers:
 
     @action("nodes", "terms")
     def follow(self, state: State, name: int, term: int) -> State | None:
-        """A node follows in its own term, in a later one that it has just heard of, or, before it has a log, in the first."""
+        """A node becomes a follower in its term, in a later one that it just heard of, or in term 1 if it has no log."""
         node = state.node(name)
         if term < node.term:
             return None
@@ -73,7 +72,7 @@ class RaftMembers:
 
     @action("nodes", "nodes")
     def ask(self, state: State, name: int, voter: int) -> State | None:
-        """A candidate asks a member for its vote, and says how long its log is; its own vote needs no question."""
+        """A candidate requests a member's vote, or votes for itself."""
         node = state.node(name)
         if node.role != "candidate" or voter not in node.members:
             return None
@@ -84,21 +83,21 @@ class RaftMembers:
 
     @action("nodes", "answers")
     def vote(self, state: State, name: int, grants: bool) -> State | None:  # noqa: FBT001  # chosen like any other value
-        """A node votes for one candidate a term, and only if that has all that may be committed; it may say no to anybody."""
+        """A node grants one vote per term, to a candidate whose log is up to date; it may refuse any request."""
         node = state.node(name)
-        asked = node.message
-        if asked is None or asked.kind != "ask" or asked.term != node.term:
+        request = node.message
+        if request is None or request.kind != "ask" or request.term != node.term:
             return None
-        if grants and node.vote not in {0, asked.sender}:
+        if grants and node.vote not in {0, request.sender}:
             return None
-        if grants and (asked.index_term, asked.index) < (term_at(node.log, len(node.log)), len(node.log)):
+        if grants and (request.index_term, request.index) < (term_at(node.log, len(node.log)), len(node.log)):
             return None
-        voter = replace(node, vote=asked.sender) if grants else node
-        return state.saying(voter, Message("vote", node.term, name, asked.sender, refuses=not grants))
+        voter = replace(node, vote=request.sender) if grants else node
+        return state.saying(voter, Message("vote", node.term, name, request.sender, refuses=not grants))
 
     @action("nodes", Message)
     def hear(self, state: State, name: int, message: Message) -> State | None:
-        """A message arrives; votes are counted at once, and so is what members have stored."""
+        """A node receives a message, and immediately counts a vote or an acknowledgement."""
         node = state.node(name)
         if message.to != name or message not in state.messages:
             return None
@@ -112,7 +111,7 @@ class RaftMembers:
 
     @action("nodes")
     def lead(self, state: State, name: int) -> State | None:
-        """A candidate with the votes of a majority leads."""
+        """A candidate with a majority of votes becomes leader."""
         node = state.node(name)
         if node.role != "candidate" or not self.is_elected(node):
             return None
@@ -120,12 +119,11 @@ class RaftMembers:
         return replace(state.having(leader), reigns=(*state.reigns, Reign(node.term, node.log)))
 
     def is_elected(self, node: Node) -> bool:
-        """Whether a majority has voted for it."""
         return 2 * len(node.votes) > len(node.members)
 
     @action("nodes", "nobody_or_node", "nobody_or_node")
     def take(self, state: State, name: int, joins: int, leaves: int) -> State | None:
-        """A leader is asked for a command, or to let one node join or leave; only one such change is under way at a time."""
+        """A leader accepts a command or a membership change; only one change may be in progress."""
         node = state.node(name)
         if node.role != "leader" or (joins and leaves):
             return None
@@ -135,18 +133,18 @@ class RaftMembers:
 
     @action("nodes")
     def store(self, state: State, name: int) -> State | None:
-        """A leader puts into its log what it was asked for, and tells itself so."""
+        """A leader appends the accepted entries to its log and acknowledges them to itself."""
         node = state.node(name)
         if node.role != "leader" or not node.taken:
             return None
         log = node.log + node.taken
         reigns = tuple(Reign(node.term, log) if each.term == node.term else each for each in state.reigns)
-        said = Message("appended", node.term, name, name, len(log))
-        return replace(state.saying(replace(node, log=log, taken=()), said), reigns=reigns)
+        acknowledgement = Message("appended", node.term, name, name, len(log))
+        return replace(state.saying(replace(node, log=log, taken=()), acknowledgement), reigns=reigns)
 
     @action("nodes", "nodes", "counts", "counts")
     def send(self, state: State, name: int, to: int, index: int, entries: int) -> State | None:
-        """A leader sends a member some entries after that index, from what the member is known to have on."""
+        """A leader sends a member the entries after an index, which is at least the member's match index."""
         node = state.node(name)
         if node.role != "leader" or to == name or to not in node.members:
             return None
@@ -157,7 +155,7 @@ class RaftMembers:
 
     @action("nodes", "nodes")
     def beat(self, state: State, name: int, to: int) -> State | None:
-        """A leader says that it lives, and how much of what the member has is committed."""
+        """A leader sends a heartbeat with the commit index, capped at the member's match index."""
         node = state.node(name)
         if node.role != "leader" or to == name or to not in node.members:
             return None
@@ -165,7 +163,7 @@ class RaftMembers:
 
     @action("nodes")
     def answer(self, state: State, name: int) -> State | None:
-        """A follower does what the message of its leader says, and tells how far it has come."""
+        """A follower handles its leader's message and replies with its progress."""
         node = state.node(name)
         heard = node.message
         if heard is None or heard.kind not in {"append", "beat"}:
@@ -182,14 +180,14 @@ class RaftMembers:
         return state.saying(node, Message("alive", node.term, name, heard.sender))
 
     def append(self, state: State, node: Node, heard: Message) -> State | None:
-        """Entries go into the log where the one before them is the same; what is committed stays."""
+        """Append the entries if the preceding entry matches. Committed entries are never replaced."""
         if heard.index < node.commit:
             return state.saying(node, Message("appended", node.term, node.name, heard.sender, node.commit))
         if heard.index > len(node.log) or term_at(node.log, heard.index) != heard.index_term:
             hint = min(heard.index, len(node.log))
             while term_at(node.log, hint) > heard.index_term:
                 hint -= 1
-            no = Message(
+            rejection = Message(
                 "appended",
                 node.term,
                 node.name,
@@ -199,7 +197,7 @@ class RaftMembers:
                 refuses=True,
                 hint=hint,
             )
-            return state.saying(node, no)
+            return state.saying(node, rejection)
         last = heard.index + heard.entries
         new = state.log_of(heard.term)[heard.index : last]
         if node.log[heard.index : last] != new:
@@ -209,7 +207,7 @@ class RaftMembers:
 
     @action("nodes")
     def commit(self, state: State, name: int) -> State | None:
-        """A leader finds out what a majority has stored; it is committed if the last of it is of the leader's own term."""
+        """A leader commits up to the highest index that a majority has stored, if that entry is of its term."""
         node = state.node(name)
         if node.role != "leader":
             return None
@@ -220,7 +218,7 @@ class RaftMembers:
 
     @action("nodes")
     def apply(self, state: State, name: int) -> State | None:
-        """The next committed change of the members counts from now on."""
+        """A node applies the next committed membership change."""
         node = state.node(name)
         ahead = range(node.applied, node.commit)
         index = next((each for each in ahead if node.log[each].joins or node.log[each].leaves), None)
@@ -233,35 +231,33 @@ class RaftMembers:
 
     @invariant
     def one_leader_in_a_term(self, state: State) -> bool:
-        """A term has one leader at most."""
+        """Each term has at most one leader."""
         return len({reign.term for reign in state.reigns}) == len(state.reigns)
 
     @invariant
     def committed_entries_agree(self, state: State) -> bool:
-        """What two nodes know to be committed is the same, as far as both know it."""
+        """Any two nodes agree on the entries that both know to be committed."""
         longest = max(state.nodes, key=lambda node: node.commit, default=Node(0))
         return all(node.log[: node.commit] == longest.log[: node.commit] for node in state.nodes)
 
     @invariant
     def leaders_are_complete(self, state: State) -> bool:
-        """The leader of the last term has all that is committed."""
+        """The leader of the latest term has every committed entry."""
         log = max(state.reigns, key=lambda reign: reign.term).log if state.reigns else None
         return log is None or all(node.log[: node.commit] == log[: node.commit] for node in state.nodes)
 
 
 class LeadsUnelected(RaftMembers):
-    """A candidate leads without waiting for votes; it takes two founders to show."""
+    """A candidate becomes leader without waiting for votes; this needs two founders to fail."""
 
     def is_elected(self, node: Node) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
 class CommitsWhatItLacks(RaftMembers):
-    """A follower takes over how much its leader has committed, however little of that it has."""
+    """A follower adopts its leader's commit index even if it lacks those entries."""
 
     def append(self, state: State, node: Node, heard: Message) -> State | None:
-        """Before it looks at the entries."""
         return super().append(state, replace(node, commit=max(node.commit, heard.commit)), heard)
 
 

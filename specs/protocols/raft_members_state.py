@@ -1,4 +1,4 @@
-"""What the nodes of a Raft whose members change know, and what they tell each other."""
+"""The states and messages of `RaftMembers`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from .protocol import Immutable, replace
 
 
 class Entry(Immutable):
-    """A command, or that a node joins or leaves; 0 is no node."""
+    """A log entry: a command, or the addition or removal of a node. 0 means no node."""
 
     term: int
     joins: int = 0
@@ -20,15 +20,15 @@ Kind: TypeAlias = Literal["ask", "vote", "append", "appended", "beat", "alive"]
 
 
 class Message(Immutable):
-    """What a node tells another one.
+    """A message between two nodes.
 
     Attributes:
-        index: of the entry that it is about: the last one of a candidate, the one before those that are sent, or the last one stored.
-        index_term: the term of that entry.
-        entries: how many entries of the leader's log are sent after that one.
-        commit: how many entries the leader says are committed.
-        refuses: whether it is a no.
-        hint: with a no, how far the logs may be the same.
+        index: The index of a candidate's last entry, of the entry before those sent, or of the last entry stored.
+        index_term: The term of that entry.
+        entries: The number of the leader's entries sent after that one.
+        commit: The leader's commit index.
+        refuses: Whether the message is a rejection.
+        hint: In a rejection, the highest index at which the logs may match.
     """
 
     kind: Kind
@@ -44,17 +44,17 @@ class Message(Immutable):
 
 
 class Node(Immutable):
-    """What a node knows.
+    """The state of a node.
 
     Attributes:
-        vote: whom it voted for in its term; 0: nobody.
-        commit: how many entries it knows to be committed.
-        applied: how many of them it has applied, as far as they change the members.
-        members: who is one, after these.
-        votes: who voted for it.
-        stored: how many entries each member has, as far as a leader has heard.
-        taken: what a leader was asked for and has not put into its log yet.
-        message: what it has heard or said last.
+        vote: The node that it voted for in its term, or 0.
+        commit: Its commit index.
+        applied: The index of the last membership change that it applied.
+        members: The members after that change.
+        votes: The nodes that voted for it.
+        stored: For a leader, the match index of each member.
+        taken: For a leader, the accepted entries that are not yet in its log.
+        message: The last message that it received or sent.
     """
 
     name: int
@@ -79,18 +79,18 @@ class Reign(Immutable):
 
 
 class State(Immutable):
-    """All nodes that ever did anything, by name, all messages, and all terms that had a leader."""
+    """The nodes that have taken a step, sorted by name, all messages sent, and the terms that had a leader."""
 
     nodes: tuple[Node, ...] = ()
     messages: frozenset[Message] = frozenset()
     reigns: tuple[Reign, ...] = ()
 
     def node(self, name: int) -> Node:
-        """The node of that name, which knows nothing at first."""
+        """Return the node `name`, in its initial state if it has not taken a step."""
         return next((node for node in self.nodes if node.name == name), Node(name))
 
     def having(self, node: Node) -> State:
-        """The same with this node in place of what it was."""
+        """Return the state with `node` replacing the node of the same name."""
         before = self.node(node.name)
         if node == before:
             return self
@@ -99,25 +99,24 @@ class State(Immutable):
         return replace(self, nodes=tuple(node if each.name == node.name else each for each in self.nodes))
 
     def saying(self, node: Node, message: Message) -> State:
-        """The same where this node has just sent a message."""
+        """Return the state after `node` sends `message`."""
         return replace(self.having(replace(node, message=message)), messages=self.messages | {message})
 
     def log_of(self, term: int) -> Log:
-        """What the leader of that term had in its log."""
         return next((reign.log for reign in self.reigns if reign.term == term), ())
 
 
 def term_at(log: Log, index: int) -> int:
-    """The term of the entry with that index, from 1 on; 0: there is none."""
+    """Return the term of the entry at `index` (from 1), or 0 if there is none."""
     return log[index - 1].term if 0 < index <= len(log) else 0
 
 
 def stored_by(node: Node, member: int) -> int:
-    """How many entries a member has, as far as its leader has heard."""
+    """Return the leader's match index for `member`."""
     return next((count for name, count in node.stored if name == member), 0)
 
 
 def with_match(node: Node, member: int, count: int) -> Node:
-    """A leader that has heard how many entries a member has; older news changes nothing."""
+    """Return the leader with its match index for `member` raised to at least `count`."""
     others = tuple(each for each in node.stored if each[0] != member)
     return replace(node, stored=tuple(sorted((*others, (member, max(count, stored_by(node, member)))))))

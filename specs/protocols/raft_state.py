@@ -1,4 +1,4 @@
-"""What the nodes of Raft know, and what they tell each other."""
+"""The states and messages of `Raft`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Log: TypeAlias = tuple[int, ...]
 
 
 class RequestVote(Immutable):
-    """A candidate asks everybody for a vote."""
+    """A candidate's request for votes, sent to all nodes."""
 
     term: int
     candidate: int
@@ -19,21 +19,21 @@ class RequestVote(Immutable):
 
 
 class Append(Immutable):
-    """The leader of a term tells what is in its log."""
+    """A leader's message with its whole log."""
 
     term: int
     log: Log
 
 
 class Appended(Immutable):
-    """A node has all that such a message told."""
+    """A node's acknowledgement of an `Append`."""
 
     node: int
     message: Append
 
 
 class Node(Immutable):
-    """What a node knows; all but its role is on its disk."""
+    """The state of a node. Everything except its role is durable."""
 
     term: int = 0
     voted_for: int | None = None
@@ -42,7 +42,7 @@ class Node(Immutable):
 
 
 class State(Immutable):
-    """All nodes, and all messages."""
+    """The nodes and all messages sent."""
 
     nodes: tuple[Node, ...]
     messages: frozenset[RequestVote | Vote | Append | Appended] = frozenset()

@@ -1,7 +1,7 @@
 """A key-value store on Raft, with its clients (Ongaro, Consensus: Bridging Theory and Practice, 2014, chapter 6).
 
-It refines the key-value object: a write takes effect when it is committed, and a read when a leader looks it up. A command in the log
-is the number of its client; a client may ask again, so that it stands there twice.
+It refines the atomic key-value object: a write takes effect when it is committed, and a read when a leader executes it. A command
+in the log is the number of its client. A client may retry, so a command can appear twice.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from .specification import Specification
 
 
 class State(raft_log_state.State):
-    """Raft, and what clients know."""
+    """The state of Raft, and the clients' operations."""
 
     clients: tuple[Asking, ...] = ()
 
@@ -34,12 +34,11 @@ class RaftStore(RaftLog):
         self.writers = [client for client in self.clients if client not in self.readers]
 
     def initial(self) -> State:
-        """Nobody has asked for anything."""
         raft = super().initial()
         return State(raft.nodes, raft.committed, clients=self.abstraction.initial().clients)
 
     def view(self, state: State) -> atomic_store.State:
-        """The key holds what the committed log makes of it, and the writes in that log are done."""
+        """Map to the atomic store: the committed log determines the value and which writes have taken effect."""
         value, results = self.machine(state, state.committed, state.committed.length)
         clients = (
             Asking("done", results[client]) if each.phase == "invoked" and client in results else each
@@ -48,28 +47,28 @@ class RaftStore(RaftLog):
         return atomic_store.State(value, tuple(clients))
 
     def machine(self, state: State, log: Entries, applied: int) -> tuple[Value, dict[int, Value]]:
-        """What the key holds after so many entries of a log, and the results of the writes among them."""
+        """Return the value after the first `applied` entries of `log`, and the results of those writes."""
         entries = [(index, log.term_at(index) or 0) for index in range(1, applied + 1)]
         writers = [client for each in entries for client in self.writers if LogEntry(*each, client) in state.messages]
         return executed(MODEL.initial(), self.without_repeats(writers))
 
     def without_repeats(self, writers: Iterable[int]) -> Iterable[int]:
-        """A command that comes again is not executed again (section 6.3)."""
+        """Drop duplicate commands (section 6.3)."""
         return dict.fromkeys(writers)
 
     @action("clients")
     def invoke(self, state: State, client: int) -> State | None:
-        """A client asks everybody."""
+        """A client sends its request to all nodes."""
         return asking(state, client, Asking("invoked")) if state.clients[client].phase == "idle" else None
 
     @action("nodes", "writers")
     def write(self, state: State, number: int, client: int) -> Hashable:
-        """A leader proposes what a client has asked for, however long ago."""
+        """A leader proposes a client's write, however old the request is."""
         return None if state.clients[client].phase == "idle" else self.propose(state, number, client)
 
     @action("nodes", "writers")
     def acknowledge(self, state: State, number: int, client: int) -> State | None:
-        """A node that has applied a write tells the client its result."""
+        """A node that has applied a write returns the result to the client."""
         node = state.nodes[number]
         if state.clients[client].phase != "invoked":
             return None
@@ -78,7 +77,7 @@ class RaftStore(RaftLog):
 
     @action("nodes", "readers")
     def read(self, state: State, number: int, client: int) -> State | None:
-        """A leader looks up what it knows to be committed, if that is all (section 6.4)."""
+        """A leader reads its committed state, once it knows that this state is current (section 6.4)."""
         node = state.nodes[number]
         if state.clients[client].phase != "invoked" or node.role != "leader":
             return None
@@ -88,39 +87,37 @@ class RaftStore(RaftLog):
         return asking(state, client, Asking("done", value))
 
     def has_committed(self, leader: Node) -> bool:
-        """Whether it has committed an entry of its own term, and so knows what earlier leaders have."""
+        """Return whether the leader has committed an entry of its term, and therefore knows all earlier commits."""
         return leader.log.term_at(leader.commit) == leader.term
 
     def is_confirmed(self, state: State, leader: Node) -> bool:
-        """Whether a majority knows no later term now; the answers to its next heartbeat tell it so."""
+        """Return whether a majority is in no later term, as a round of heartbeats would confirm."""
         members = leader.log.members
         return 2 * sum(state.nodes[member].term <= leader.term for member in members) > len(members)
 
     @action("readers")
     def answer(self, state: State, client: int) -> State | None:
-        """What was looked up reaches the client."""
+        """The result of a read reaches the client."""
         read = state.clients[client]
         return asking(state, client, Asking("completed", read.result)) if read.phase == "done" else None
 
 
 def asking(state: State, client: int, now: Asking) -> State:
-    """The state in which a client has come so far."""
+    """Return the state with the operation of `client` replaced."""
     return replace(state, clients=put(state.clients, client, now))
 
 
 class ReadsTooSoon(RaftStore):
-    """A new leader answers reads before it has committed anything; only --refinement shows it."""
+    """A new leader serves reads before it has committed an entry; only --refinement detects this."""
 
     def has_committed(self, leader: Node) -> bool:  # noqa: ARG002
-        """Always."""
         return True
 
 
 class ExecutesRepeats(RaftStore):
-    """A command that stands in the log twice is executed twice; --refinement shows it with three entries and clients."""
+    """A duplicate command is executed twice; --refinement detects this with three entries and three clients."""
 
     def without_repeats(self, writers: Iterable[int]) -> Iterable[int]:
-        """All of them."""
         return writers
 
 

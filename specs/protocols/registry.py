@@ -1,4 +1,4 @@
-"""The protocols that upheld knows by name, each imported when somebody asks for it."""
+"""The built-in protocols by name. Each is imported on demand."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Final
 from ...histories.errors import no_such
 from .specification import Specification
 
-HOMES: Final[Mapping[str, str]] = {
+PROTOCOL_MODULES: Final[Mapping[str, str]] = {
     "atomic-commit": "atomic_commit",
     "two-phase": "two_phase",
     "paxos": "paxos",
@@ -24,16 +24,12 @@ HOMES: Final[Mapping[str, str]] = {
     "causal-broadcast": "causal_broadcast",
     "add-wins-set": "add_wins_set",
 }
-"""The module of each."""
+"""The module of each built-in protocol."""
 
 
 def specification(name: str) -> Specification:
-    """The specification of that name.
-
-    Raises:
-        UsageError: there is none; the text names those that are near.
-    """
-    if name not in HOMES:
-        raise no_such("protocol", name, HOMES)
-    found: Specification = import_module(f".{HOMES[name]}", __package__).SPEC
+    """Return the built-in specification `name`, or raise `UsageError`."""
+    if name not in PROTOCOL_MODULES:
+        raise no_such("protocol", name, PROTOCOL_MODULES)
+    found: Specification = import_module(f".{PROTOCOL_MODULES[name]}", __package__).SPEC
     return found

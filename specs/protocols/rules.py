@@ -1,4 +1,4 @@
-"""What a protocol says, found out once, so that its steps can be taken quickly."""
+"""The compiled form of a protocol, which is extracted once so that steps can be computed quickly."""
 
 from __future__ import annotations
 
@@ -12,35 +12,35 @@ from typing import Any, NamedTuple, TypeVar
 
 from ...histories.errors import UsageError, no_such
 from .protocol import MARK, ActionMark, EventuallyMark, Fairness, InvariantMark
-from .values import in_order, told
+from .values import format_value, in_order
 
 M = TypeVar("M")
 
 
 class SpecStep(NamedTuple):
-    """An action, with what was chosen for it."""
+    """A step of a protocol: the name of an action, and its parameters."""
 
     action: str
     chosen: tuple[Any, ...] = ()
 
     def __str__(self) -> str:
-        return f"{self.action}({', '.join(map(told, self.chosen))})"
+        return f"{self.action}({', '.join(map(format_value, self.chosen))})"
 
 
 def step(action: str, *chosen: Any) -> SpecStep:
-    """The step that an action takes with these choices."""
+    """Return the step that takes `action` with the parameters `chosen`."""
     return SpecStep(action, chosen)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Action:
-    """What can happen.
+    """An action of a protocol.
 
     Attributes:
-        name: of the method.
-        rule: a function of a state and of what is chosen; it answers the next state, or None.
-        domains: what there is to choose from, for each parameter: a collection, or a function of the state that makes one.
-        fairness: how often it may be possible without being done.
+        name: The name of the method.
+        rule: A function of a state and the parameters that returns the next state, or None if the step is not enabled.
+        domains: The domain of each parameter: a collection, or a function that computes one from the state.
+        fairness: "weak", "strong", or "" for none.
     """
 
     name: str
@@ -50,22 +50,21 @@ class Action:
 
     @cached_property
     def fixed(self) -> Sequence[Any] | None:
-        """All choices, where they are the same in every state; those for one parameter stand without a tuple."""
+        """All choices if they do not depend on the state, otherwise None. A single parameter is not wrapped in a tuple."""
         return None if any(map(callable, self.domains)) else self.choices(None)
 
     def choices(self, state: Any) -> Sequence[Any]:
-        """What can be chosen in this state, in an order that is the same in every process."""
+        """Return the choices of parameters in `state`, in an order that is the same in every process."""
         found = [in_order(domain(state)) if callable(domain) else domain for domain in self.domains]
         return tuple(found[0] if len(found) == 1 else product(*found))
 
     def with_choice(self, chosen: Any) -> SpecStep:
-        """The step for one of its choices."""
         return SpecStep(self.name, (chosen,) if len(self.domains) == 1 else chosen)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Goal:
-    """What must come true: `holds` whenever `after` does, then or later."""
+    """A liveness property: whenever `after` is true, `holds` is true then or later."""
 
     name: str
     after: Callable[[Any], bool]
@@ -74,17 +73,17 @@ class Goal:
 
 @dataclass(frozen=True, kw_only=True)
 class Rules:
-    """What a protocol says.
+    """The compiled form of a protocol, as `rules_of` returns it.
 
     Attributes:
-        initial: the state before anything happened.
-        actions: in the order in which they are defined.
-        invariants: by name: a function of a state.
-        goals: what must come true again and again.
-        within: whether a state is within the bounds; None: there are none.
-        unnamed: all that a state says but the names of equals; None: the protocol has no such method.
-        abstraction: a simpler protocol that this one refines; None: it names none.
-        view: the state of the abstraction that belongs to a state.
+        initial: The initial state.
+        actions: The actions, in definition order.
+        invariants: The state predicates that must always hold, by name.
+        goals: The liveness properties.
+        within: The predicate that bounds the states, or None.
+        unnamed: The canonical form of a state for symmetry reduction, or None.
+        abstraction: The protocol that this one refines, or None.
+        view: The refinement mapping to states of the abstraction, or None.
     """
 
     initial: Any
@@ -97,10 +96,10 @@ class Rules:
     view: Callable[[Any], Any] | None = None
 
     def successors(self, state: Any) -> Iterator[tuple[int, Any, Any]]:
-        """Every step that is possible here: the number of its action, what was chosen, and the next state."""
+        """Yield the action index, the parameters and the next state of every step that is enabled in `state`."""
         for number, (rule, size, fixed, choices) in enumerate(self._moves):
             for chosen in choices(state) if fixed is None else fixed:
-                if size == 1:  # a call is quickest where its arguments are spelt out
+                if size == 1:  # calls are fastest without argument unpacking
                     after = rule(state, chosen)
                 elif size == 0:
                     after = rule(state)
@@ -116,26 +115,27 @@ class Rules:
         return [(action.rule, len(action.domains), action.fixed, action.choices) for action in self.actions]
 
     def steps(self, state: Any) -> Iterator[tuple[SpecStep, Any]]:
-        """Every step that is possible here, with the next state."""
+        """Yield every step that is enabled in `state`, with the next state."""
         for number, chosen, after in self.successors(state):
             yield self.actions[number].with_choice(chosen), after
 
 
 def rules_of(protocol: Any) -> Rules:
-    """What a protocol says.
+    """Compile a protocol instance to `Rules`.
 
     Raises:
-        UsageError: it is none, an action chooses from something that it does not have, or nothing is within its bounds.
+        UsageError: The object is not a protocol, an action names an unknown domain, or the initial state is out of
+            bounds.
     """
     name = type(protocol).__name__
     if not callable(getattr(protocol, "initial", None)):
-        raise UsageError(f"{name} is no protocol: it has no method 'initial', which answers the first state")
+        raise UsageError(f"{name} is not a protocol: it needs a method 'initial' that returns the initial state")
     actions = _marked(protocol, ActionMark)
     if not actions:
-        raise UsageError(f"{name} has no action; mark what can happen with @action")
+        raise UsageError(f"{name} has no action; mark at least one method with @action")
     initial, within = protocol.initial(), getattr(protocol, "within", None)
     if within is not None and not within(initial):
-        raise UsageError(f"the first state of {name} is beyond its bounds: 'within' says no to it")
+        raise UsageError(f"the initial state of {name} is outside its bounds: 'within' returns false")
     return Rules(
         initial=initial,
         actions=tuple(_action(protocol, each, mark) for each, mark in actions.items()),
@@ -149,13 +149,13 @@ def rules_of(protocol: Any) -> Rules:
 
 
 def _marked(protocol: Any, kind: type[M]) -> dict[str, M]:
-    """The methods that have such a mark, by name, with it; one that takes the place of another keeps its mark."""
+    """Return the marks of this kind by method name. An overriding method inherits the mark."""
     return _marked_in(type(protocol), kind)  # type: ignore[arg-type]  # classes can be hashed
 
 
 @lru_cache(maxsize=1 << 8)
 def _marked_in(protocol: type, kind: type[M]) -> dict[str, M]:
-    """The same of its class: a log may have thousands of runs, each with a protocol of its own."""
+    """Cache the marks per class, because a log may have thousands of runs, each with its own protocol instance."""
     found: dict[str, M] = {}
     for part in reversed(protocol.__mro__):
         for name, member in vars(part).items():
@@ -168,7 +168,7 @@ def _marked_in(protocol: type, kind: type[M]) -> dict[str, M]:
 def _action(protocol: Any, name: str, mark: ActionMark) -> Action:
     rule = getattr(protocol, name)
     where = f"{type(protocol).__name__}.{name}"
-    own = 2 if isinstance(rule, MethodType) else 1  # itself, if it is a method, and the state
+    own = 2 if isinstance(rule, MethodType) else 1  # `self`, if it is a method, and the state
     wanted = _parameters_of(getattr(rule, "__func__", rule)) - own
     if wanted != len(mark.choices):
         raise UsageError(f"{where} takes {wanted} parameters after the state, and @action names {len(mark.choices)}")
@@ -197,7 +197,9 @@ def _messages(kind: type, state: Any) -> list[Any]:
 
 def _goal(protocol: Any, name: str, mark: EventuallyMark) -> Goal:
     if mark.after and not callable(getattr(protocol, mark.after, None)):
-        raise UsageError(f"{type(protocol).__name__}.{name} is to come after {mark.after!r}, which is no method of it")
+        raise UsageError(
+            f"{type(protocol).__name__}.{name} has after={mark.after!r}, which is not a method of the protocol"
+        )
     after = getattr(protocol, mark.after) if mark.after else _always
     return Goal(name=name, after=after, holds=getattr(protocol, name))
 

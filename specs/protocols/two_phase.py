@@ -1,6 +1,6 @@
-"""Two-phase commit: resource managers that commit together, or abort (Gray and Lamport, Consensus on Transaction Commit, 2006).
+"""Two-phase commit (Gray and Lamport, Consensus on Transaction Commit, 2006).
 
-Messages are never taken off the network: one that is lost is one that nobody receives.
+Messages stay in the network forever; a lost message is one that is never received.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from .specification import Specification
 
 
 class Prepared(Immutable):
-    """A manager can commit."""
+    """A resource manager's vote to commit."""
 
     manager: int
 
@@ -32,7 +32,7 @@ ABORT: Final = Abort()
 
 
 class State(Immutable):
-    """What managers are at, what the transaction manager is at and who is prepared as far as it knows, and all messages."""
+    """The resource managers' phases, the transaction manager's decision and received votes, and all messages sent."""
 
     managers: tuple[Phase, ...]
     decision: Literal["none", "commit", "abort"] = "none"
@@ -41,28 +41,27 @@ class State(Immutable):
 
 
 class TwoPhase:
-    """Managers prepare; when all have, the transaction manager commits, and until then it may abort."""
+    """The transaction manager commits once all resource managers are prepared, and may abort until then."""
 
     def __init__(self, managers: int = 3) -> None:
         self.managers = range(managers)
         self.abstraction = AtomicCommit(managers)
 
     def view(self, state: State) -> tuple[Phase, ...]:
-        """Atomic commitment knows what the managers are at, and nothing else."""
+        """Map to atomic commitment, whose state is only the managers' phases."""
         return state.managers
 
     def unnamed(self, state: State) -> Hashable:
-        """What there is to know about each manager, in order, and what was decided."""
+        """Return the decision and the sorted per-manager states, for symmetry reduction."""
         known = zip(state.managers, map(state.prepared.__contains__, self.managers), strict=True)
         return state.decision, tuple(sorted((*each, Prepared(m) in state.messages) for m, each in enumerate(known)))
 
     def initial(self) -> State:
-        """All are working."""
         return State(managers=(WORKING,) * len(self.managers))
 
     @action("managers", fair="weak")
     def prepare(self, state: State, manager: int) -> State | None:
-        """A manager can commit, and says so."""
+        """A manager prepares and votes to commit."""
         if state.managers[manager] != "working":
             return None
         after = put(state.managers, manager, "prepared")
@@ -70,7 +69,7 @@ class TwoPhase:
 
     @action("managers")
     def choose_to_abort(self, state: State, manager: int) -> State | None:
-        """A manager that has promised nothing aborts on its own."""
+        """A manager that has not prepared aborts on its own."""
         if state.managers[manager] != "working":
             return None
         return replace(state, managers=put(state.managers, manager, "aborted"))
@@ -84,44 +83,43 @@ class TwoPhase:
 
     @action(fair="weak")
     def decide_to_commit(self, state: State) -> State | None:
-        """All are prepared."""
+        """The transaction manager commits once all managers are prepared."""
         if state.decision != "none" or not self.may_commit(state):
             return None
         return replace(state, decision="commit", messages=state.messages | {COMMIT})
 
     def may_commit(self, state: State) -> bool:
-        """Whether the transaction manager knows of all that they are prepared."""
         return len(state.prepared) == len(self.managers)
 
     @action(fair="weak")
     def decide_to_abort(self, state: State) -> State | None:
-        """The transaction manager may abort as long as it has not decided."""
+        """The transaction manager aborts if it has not decided."""
         if state.decision != "none":
             return None
         return replace(state, decision="abort", messages=state.messages | {ABORT})
 
     @action("managers", fair="weak")
     def commit(self, state: State, manager: int) -> State | None:
-        """A manager is told to commit."""
+        """A manager receives the decision to commit."""
         if COMMIT not in state.messages or state.managers[manager] == "committed":
             return None
         return replace(state, managers=put(state.managers, manager, "committed"))
 
     @action("managers", fair="weak")
     def abort(self, state: State, manager: int) -> State | None:
-        """A manager is told to abort."""
+        """A manager receives the decision to abort."""
         if ABORT not in state.messages or state.managers[manager] == "aborted":
             return None
         return replace(state, managers=put(state.managers, manager, "aborted"))
 
     @invariant
     def consistent(self, state: State) -> bool:
-        """No manager commits where another one aborts."""
+        """No manager commits while another aborts."""
         return not ("committed" in state.managers and "aborted" in state.managers)
 
     @eventually()
     def decided(self, state: State) -> bool:
-        """Every manager commits or aborts in the end."""
+        """Every manager eventually commits or aborts."""
         return "working" not in state.managers and "prepared" not in state.managers
 
 
@@ -129,12 +127,11 @@ class CommitsEarly(TwoPhase):
     """The transaction manager commits as soon as a majority is prepared."""
 
     def may_commit(self, state: State) -> bool:
-        """Whether it knows of a majority."""
         return 2 * len(state.prepared) > len(self.managers)
 
 
 class AbortsAlone(TwoPhase):
-    """A manager aborts on its own although it has said that it can commit."""
+    """A manager aborts on its own after it has prepared."""
 
     @action("managers")
     def choose_to_abort(self, state: State, manager: int) -> State | None:

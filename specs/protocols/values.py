@@ -1,4 +1,4 @@
-"""The values that states are made of: as text, and in an order that is the same in every process."""
+"""Formatting and deterministic ordering of the values in protocol states."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 
 
 def fields_of(value: Any) -> dict[str, Any] | None:
-    """The fields of a record by name, whichever way its class was made; None: it is none."""
+    """Return the fields of a named tuple, dataclass or struct by name, or None for any other value."""
     if isinstance(value, tuple):
         names = getattr(value, "_fields", None)
     elif is_dataclass(value):
@@ -19,30 +19,30 @@ def fields_of(value: Any) -> dict[str, Any] | None:
     return None if names is None else {name: getattr(value, name) for name in names}
 
 
-def told(value: Any) -> str:
-    """A value for a reader's eyes; the elements of a set stand in order."""
+def format_value(value: Any) -> str:
+    """Format a value for the user, with the elements of sets sorted."""
     record = fields_of(value)
     if record is not None:
-        return type(value).__name__ + _in_brackets({name: told(each) for name, each in record.items()})
+        return type(value).__name__ + _in_brackets({name: format_value(each) for name, each in record.items()})
     if isinstance(value, frozenset):
-        return "{" + ", ".join(map(told, in_order(value))) + "}"
+        return "{" + ", ".join(map(format_value, in_order(value))) + "}"
     if isinstance(value, tuple):
-        return "(" + ", ".join(map(told, value)) + ")"
+        return "(" + ", ".join(map(format_value, value)) + ")"
     return value if isinstance(value, str) else repr(value)
 
 
 def _in_brackets(record: dict[str, str]) -> str:
-    """The fields; one alone needs no name, and none no brackets."""
+    """Format a record's fields. A single field has no name, and an empty record has no parentheses."""
     if not record:
         return ""
     return "(" + ", ".join(record.values() if len(record) == 1 else map("=".join, record.items())) + ")"
 
 
 def in_order(values: Iterable[Any]) -> list[Any]:
-    """The values in an order that does not depend on their hashes, which differ from process to process."""
+    """Sort values independently of their hashes, which differ between processes."""
     return sorted(values, key=_rank)
 
 
 @lru_cache(maxsize=1 << 16)
 def _rank(value: Any) -> tuple[int, str]:
-    return (value, "") if isinstance(value, int) else (0, told(value))
+    return (value, "") if isinstance(value, int) else (0, format_value(value))

@@ -1,5 +1,5 @@
 ---- MODULE AddWinsSet ----
-\* The twin of specs/protocols/add_wins_set.py.
+\* The TLA+ version of specs/protocols/add_wins_set.py.
 EXTENDS Integers, FiniteSets
 CONSTANTS Replicas, Adds, Removes
 VARIABLES present, removed, seen, sent

@@ -1,5 +1,5 @@
 ---- MODULE AtomicCommit ----
-\* The twin of specs/protocols/atomic_commit.py.
+\* The TLA+ version of specs/protocols/atomic_commit.py.
 EXTENDS Integers
 CONSTANT Managers
 VARIABLE phase

@@ -1,5 +1,5 @@
 ---- MODULE CausalBroadcast ----
-\* The twin of specs/protocols/causal_broadcast.py.
+\* The TLA+ version of specs/protocols/causal_broadcast.py.
 EXTENDS Integers, FiniteSets
 CONSTANTS Processes, Messages
 VARIABLES delivered, sent

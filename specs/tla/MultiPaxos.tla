@@ -1,5 +1,5 @@
 ---- MODULE MultiPaxos ----
-\* The twin of specs/protocols/multi_paxos.py. Here a promise tells the votes of its acceptor, as in the paper.
+\* The TLA+ version of specs/protocols/multi_paxos.py. Here a promise reports the votes of its acceptor, as in the paper.
 EXTENDS Integers, FiniteSets
 CONSTANTS Nodes, Commands, Ballots, Slots
 VARIABLES promised, applied, promises, proposals, votes, decided

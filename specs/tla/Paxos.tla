@@ -1,5 +1,5 @@
 ---- MODULE Paxos ----
-\* The twin of specs/protocols/paxos.py.
+\* The TLA+ version of specs/protocols/paxos.py.
 EXTENDS Integers, FiniteSets
 CONSTANTS Acceptors, Values, Ballots
 VARIABLES promised, votes, messages
@@ -24,7 +24,7 @@ Promise(a, b) ==
     /\ messages' = messages \cup {[is |-> "promise", by |-> a, ballot |-> b, vote |-> votes[a]]}
     /\ UNCHANGED votes
 
-\* What a quorum allows to be proposed: anything, or what was voted for last.
+\* The values that a quorum allows: any value if it has not voted, otherwise that of its latest vote.
 Allows(quorum, b, v) ==
     LET heard == {m \in messages : m.is = "promise" /\ m.ballot = b /\ m.by \in quorum}
     IN  /\ {m.by : m \in heard} = quorum

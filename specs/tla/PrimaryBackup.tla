@@ -1,5 +1,5 @@
 ---- MODULE PrimaryBackup ----
-\* The twin of specs/protocols/primary_backup.py.
+\* The TLA+ version of specs/protocols/primary_backup.py.
 EXTENDS Integers, Sequences, FiniteSets
 CONSTANTS Replicas, Writes
 VARIABLES log, up, sent, answered, messages

@@ -1,5 +1,5 @@
 ---- MODULE QuorumRegister ----
-\* The twin of specs/protocols/quorum_register.py.
+\* The TLA+ version of specs/protocols/quorum_register.py.
 EXTENDS Integers, FiniteSets
 CONSTANTS Replicas, Readers, Writes
 VARIABLES kept, written, isWriting, known, sent, phase, heard, value, due

@@ -1,5 +1,5 @@
 ---- MODULE Raft ----
-\* The twin of specs/protocols/raft.py.
+\* The TLA+ version of specs/protocols/raft.py.
 EXTENDS Integers, Sequences, FiniteSets
 CONSTANTS Nodes, Terms, Entries
 VARIABLES term, votedFor, log, role, messages
@@ -27,7 +27,7 @@ TimeOut(n) ==
     /\ messages' = messages \cup {[is |-> "request", term |-> term[n] + 1, candidate |-> n, log |-> log[n]]}
     /\ UNCHANGED log
 
-\* What a node's vote and role are once it has heard of a term.
+\* The vote and role of a node after it learns of a term.
 VoteIn(n, t) == IF t > term[n] THEN Nobody ELSE votedFor[n]
 RoleIn(n, t) == IF t > term[n] THEN "follower" ELSE role[n]
 

@@ -1,5 +1,5 @@
 ---- MODULE RaftElection ----
-\* The twin of specs/protocols/raft_election.py.
+\* The TLA+ version of specs/protocols/raft_election.py.
 EXTENDS Integers, FiniteSets
 CONSTANTS Nodes, Terms
 VARIABLES term, votedFor, role, votes, messages

@@ -1,5 +1,5 @@
 ---- MODULE RaftLog ----
-\* The twin of specs/protocols/raft_log.py. Here a log is a plain sequence, and logs agree where all of their entries do.
+\* The TLA+ version of specs/protocols/raft_log.py. Here a log is a plain sequence, and logs agree if all of their entries do.
 EXTENDS Integers, Sequences, FiniteSets
 CONSTANTS Nodes, Founders, Terms, Entries
 VARIABLES node, committed, stood, reign, votes, stored

@@ -1,5 +1,5 @@
 ---- MODULE RaftMembers ----
-\* The twin of specs/protocols/raft_members.py.
+\* The TLA+ version of specs/protocols/raft_members.py.
 EXTENDS Integers, Sequences, FiniteSets
 CONSTANTS Founders, Joiners, Terms, Entries, Messages
 VARIABLES node, messages, reigns

@@ -1,5 +1,5 @@
 ---- MODULE RaftStore ----
-\* The twin of specs/protocols/raft_store.py. Values and results are numbers: 0 is none, and a cas answers 1 or 0.
+\* The TLA+ version of specs/protocols/raft_store.py. Values and results are numbers: 0 is none, and a cas returns 1 or 0.
 EXTENDS Integers, Sequences
 CONSTANTS Nodes, Terms, Entries, Clients
 VARIABLES node, committed, stood, reign, votes, stored, client

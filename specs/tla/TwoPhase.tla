@@ -1,5 +1,5 @@
 ---- MODULE TwoPhase ----
-\* The twin of specs/protocols/two_phase.py.
+\* The TLA+ version of specs/protocols/two_phase.py.
 EXTENDS Integers, FiniteSets
 CONSTANT Managers
 VARIABLES phase, decision, prepared, messages

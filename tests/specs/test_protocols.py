@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.exploration import explore, graph_of, judged, miss, watched
+from upheld.checkers.exploration import build_graph, explore, find_lasso, invariant_verdict, with_refinement_check
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.errors import UsageError
 from upheld.specs.protocols import Specification, rules_of
-from upheld.specs.protocols.registry import HOMES, specification
+from upheld.specs.protocols.registry import PROTOCOL_MODULES, specification
 
 COUNTS = tomllib.loads((Path(__file__).resolve().parents[2] / "specs" / "counts.toml").read_text())
 
@@ -28,7 +28,7 @@ def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> 
     rules = rules_of(found.built(bounds=told["bounds"]))
     explored = explore(rules)
     assert (explored.states, explored.depth) == (told["states"], told["depth"])
-    assert isinstance(judged(rules, explored), Upheld)
+    assert isinstance(invariant_verdict(rules, explored), Upheld)
     if "never" in told or told["bounds"] == found.bounds:
         assert explored.never_fired == told.get("never", [])
 
@@ -36,14 +36,14 @@ def test_a_protocol_has_as_many_states_as_were_counted(told: dict[str, Any]) -> 
 @pytest.mark.parametrize("told", [entry(told) for told in COUNTS["broken"]])
 def test_a_broken_variant_fails_after_the_fewest_steps(told: dict[str, Any]) -> None:
     rules = rules_of(specification(told["protocol"]).built(told["variant"], told.get("bounds")))
-    rules = watched(rules) if told["invariant"] == "refines" else rules
+    rules = with_refinement_check(rules) if told["invariant"] == "refines" else rules
     explored = explore(rules)
     assert explored.run is not None
     assert (explored.broken, len(explored.run.steps)) == (told["invariant"], told["steps"])
-    assert isinstance(judged(rules, explored), Refuted)
+    assert isinstance(invariant_verdict(rules, explored), Refuted)
 
 
-@pytest.mark.parametrize("name", HOMES)
+@pytest.mark.parametrize("name", PROTOCOL_MODULES)
 def test_every_protocol_is_counted_and_has_two_broken_variants(name: str) -> None:
     found = specification(name)
     assert found.name == name
@@ -52,24 +52,24 @@ def test_every_protocol_is_counted_and_has_two_broken_variants(name: str) -> Non
     assert set(found.broken) == {told["variant"] for told in COUNTS["broken"] if told["protocol"] == name}
 
 
-REFINING = [name for name in HOMES if hasattr(specification(name).built(), "abstraction")]
+REFINING = [name for name in PROTOCOL_MODULES if hasattr(specification(name).built(), "abstraction")]
 
 
 @pytest.mark.parametrize("name", REFINING)
 def test_a_protocol_refines_what_it_says_it_does(name: str) -> None:
-    explored = explore(watched(rules_of(specification(name).built())))
+    explored = explore(with_refinement_check(rules_of(specification(name).built())))
     assert explored.broken == ""
 
 
-PROMISING = [name for name in HOMES if rules_of(specification(name).built()).goals]
+PROMISING = [name for name in PROTOCOL_MODULES if rules_of(specification(name).built()).goals]
 
 
 @pytest.mark.parametrize("name", PROMISING)
 def test_what_must_come_true_does_when_actions_are_fair(name: str) -> None:
     rules = rules_of(specification(name).built())
-    graph = graph_of(rules)
+    graph = build_graph(rules)
     for goal in rules.goals:
-        assert miss(rules, graph, goal) is None
+        assert find_lasso(rules, graph, goal) is None
 
 
 def test_a_bound_or_variant_that_is_unknown_is_refused_with_those_that_there_are() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from upheld.checkers.exploration import watched
+from upheld.checkers.exploration import with_refinement_check
 from upheld.checkers.exploration.refinement import Foreign
 from upheld.specs.protocols import rules_of
 from upheld.specs.protocols.raft_log_state import LogEntry
@@ -26,7 +26,7 @@ class AsksNobody(RaftStore):
 
 
 def read_at(node: int, protocol: type[RaftStore]) -> Any:
-    rules = watched(rules_of(protocol(nodes=3)))
+    rules = with_refinement_check(rules_of(protocol(nodes=3)))
     actions, state = {action.name: action.rule for action in rules.actions}, rules.initial
     for name, *chosen in [*DEPOSED, ("read", node, READER)]:
         state = actions[name](state, *chosen)

@@ -15,15 +15,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.exploration import explore, judged
+from upheld.checkers.exploration import explore, invariant_verdict
 from upheld.checkers.exploration.changes import changes
-from upheld.checkers.exploration.itf import itf
+from upheld.checkers.exploration.itf import to_itf
 from upheld.checkers.exploration.run import is_a_run
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.errors import UsageError
 from upheld.specs.protocols import Immutable, Rules, action, invariant, put, replace, rules_of
 from upheld.specs.protocols.two_phase import Prepared, State, TwoPhase
-from upheld.specs.protocols.values import told
+from upheld.specs.protocols.values import format_value
 
 Edges = Mapping[int, Mapping[str, int]]
 
@@ -87,7 +87,7 @@ def test_the_explorer_agrees_with_the_definition(edges: Edges, wrong: set[int], 
 
 def test_states_kept_in_64_bits_are_as_many() -> None:
     rules = rules_of(TwoPhase(4))
-    whole, lean = explore(rules), explore(rules, lean=True)
+    whole, lean = explore(rules), explore(rules, fingerprints=True)
     assert whole == lean
 
 
@@ -109,7 +109,7 @@ class Balance:
 def test_states_that_64_bits_cannot_tell_apart_are_refused() -> None:
     assert explore(rules_of(Balance())).broken == "some"
     with pytest.raises(UsageError, match="cannot tell -1 from -2"):
-        explore(rules_of(Balance()), lean=True)
+        explore(rules_of(Balance()), fingerprints=True)
 
 
 def renamed(state: State, names: tuple[int, ...]) -> State:
@@ -144,11 +144,11 @@ def test_symmetry_is_for_protocols_that_say_what_it_is() -> None:
 
 def test_a_limit_leaves_it_undecided() -> None:
     rules = rules_of(TwoPhase(5))
-    verdict = judged(rules, explore(rules, states_max=1000))
+    verdict = invariant_verdict(rules, explore(rules, states_max=1000))
     assert isinstance(verdict, Undecided)
     assert verdict.reason == "there are more than 1,000 states"
     assert not verdict.is_vacuous
-    verdict = judged(rules, explore(rules, timeout_s=0.001))
+    verdict = invariant_verdict(rules, explore(rules, timeout_s=0.001))
     assert isinstance(verdict, Undecided)
 
 
@@ -173,7 +173,7 @@ class Still(Balance):
 @pytest.mark.parametrize(("protocol", "reason"), [(Silent(), "@invariant"), (Still(), "nothing can happen")])
 def test_where_nothing_could_be_wrong_nothing_is_upheld(protocol: Any, reason: str) -> None:
     rules = rules_of(protocol)
-    verdict = judged(rules, explore(rules))
+    verdict = invariant_verdict(rules, explore(rules))
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
     assert reason in verdict.reason
@@ -189,14 +189,14 @@ class Shy(Machine):
 
 def test_an_action_that_was_never_possible_is_told() -> None:
     rules = rules_of(Shy({0: {"a": 0}}))
-    verdict = judged(rules, explore(rules))
+    verdict = invariant_verdict(rules, explore(rules))
     assert isinstance(verdict, Upheld)
     assert verdict.notes == ("never was never possible",)
 
 
 def test_a_story_says_what_each_step_changed() -> None:
     rules = rules_of(Balance())
-    verdict = judged(rules, explore(rules))
+    verdict = invariant_verdict(rules, explore(rules))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "some"
     assert verdict.anomaly.story == (
@@ -245,10 +245,10 @@ def test_a_state_may_be_any_record(kind: Any) -> None:
     explored = explore(rules)
     assert explored.run is not None
     assert list(changes(*explored.run.states[:2])) == ["left 1 → 0", "seen + 1"]
-    assert told(explored.run.states[1]) == f"{kind.__name__}(left=0, seen={{1}})"
-    assert itf(explored.run, about="")["states"][1]["seen"] == {"#set": [1]}
+    assert format_value(explored.run.states[1]) == f"{kind.__name__}(left=0, seen={{1}})"
+    assert to_itf(explored.run, about="")["states"][1]["seen"] == {"#set": [1]}
     with pytest.raises(UsageError, match="cannot tell -1 from -2"):
-        explore(without_invariants(rules), lean=True)
+        explore(without_invariants(rules), fingerprints=True)
 
 
 def without_invariants(rules: Rules) -> Rules:

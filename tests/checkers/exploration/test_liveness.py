@@ -8,8 +8,8 @@ from itertools import combinations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.exploration import graph_of, judged_goal, miss
-from upheld.checkers.exploration.lasso import misses
+from upheld.checkers.exploration import build_graph, find_lasso, liveness_verdict
+from upheld.checkers.exploration.lasso import is_counterexample
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.specs.protocols import action, eventually, rules_of
 from upheld.specs.protocols.two_phase import State, TwoPhase
@@ -80,10 +80,10 @@ def test_a_goal_is_missed_when_it_is_by_definition(edges: Edges, begins: set[int
     walk = Walk(edges, begins, ends)
     rules = rules_of(walk)
     (goal,) = rules.goals
-    lasso = miss(rules, graph_of(rules), goal)
+    lasso = find_lasso(rules, build_graph(rules), goal)
     assert (lasso is not None) == can_miss(walk)
     if lasso is not None:
-        assert misses(rules, lasso, goal)
+        assert is_counterexample(rules, lasso, goal)
 
 
 class Deaf(TwoPhase):
@@ -97,9 +97,9 @@ class Deaf(TwoPhase):
 def test_two_phase_commit_decides_as_long_as_managers_listen() -> None:
     for protocol, expected in ((TwoPhase(), Upheld), (Deaf(), Refuted)):
         rules = rules_of(protocol)
-        graph = graph_of(rules)
+        graph = build_graph(rules)
         (goal,) = rules.goals
-        verdict = judged_goal(goal, miss(rules, graph, goal), len(graph.states))
+        verdict = liveness_verdict(goal, find_lasso(rules, graph, goal), len(graph.states))
         assert isinstance(verdict, expected)
         if isinstance(verdict, Refuted):
             assert verdict.anomaly.story[0] == (

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.traces import judged, validate
-from upheld.checkers.traces.judge import judged_together
-from upheld.checkers.traces.mutations import power
-from upheld.checkers.traces.together import follow_together
+from upheld.checkers.traces import trace_verdict, validate
+from upheld.checkers.traces.interleaving import find_interleaving
+from upheld.checkers.traces.mutations import run_mutations
+from upheld.checkers.traces.verdicts import interleaving_verdict
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.specs.protocols import SpecStep, step
 from upheld.specs.protocols.raft_election import Election, RequestVote, State, Vote
@@ -122,12 +122,12 @@ class Elections:
 
 def test_no_log_of_a_right_program_is_rejected() -> None:
     for seed in range(RUNS):
-        assert isinstance(judged(validate(Elections(), Cluster(seed).log)), Upheld)
+        assert isinstance(trace_verdict(validate(Elections(), Cluster(seed).log)), Upheld)
 
 
 @pytest.mark.parametrize("bug", ["votes twice", "vote not on disk", "counts old votes"])
 def test_every_bug_shows_in_some_log(bug: str) -> None:
-    verdicts = [judged(validate(Elections(), Cluster(seed, bug).log)) for seed in range(RUNS)]
+    verdicts = [trace_verdict(validate(Elections(), Cluster(seed, bug).log)) for seed in range(RUNS)]
     assert sum(isinstance(verdict, Refuted) for verdict in verdicts) >= 10
 
 
@@ -146,18 +146,18 @@ class Apart(Elections):
 def test_the_logs_of_the_nodes_are_put_in_order_by_their_messages(mapping: Elections) -> None:
     for seed in range(20):
         logs = of_each(Cluster(seed).log)
-        assert isinstance(judged_together(follow_together(mapping, list(logs.values())), logs), Upheld)
+        assert isinstance(interleaving_verdict(find_interleaving(mapping, list(logs.values())), logs), Upheld)
 
 
 def test_a_bug_shows_in_logs_that_nobody_has_put_in_order() -> None:
     verdicts = []
     for seed in range(50):
         logs = of_each(Cluster(seed, "votes twice").log)
-        verdicts.append(judged_together(follow_together(Apart(), list(logs.values())), logs))
+        verdicts.append(interleaving_verdict(find_interleaving(Apart(), list(logs.values())), logs))
     assert sum(isinstance(verdict, Refuted) for verdict in verdicts) >= 10
 
 
 def test_most_changes_of_a_log_are_noticed() -> None:
-    found = [power(Elections(), Cluster(seed).log, count=50) for seed in range(5)]
+    found = [run_mutations(Elections(), Cluster(seed).log, count=50) for seed in range(5)]
     noticed, missed = sum(each.noticed for each in found), sum(len(each.missed) for each in found)
     assert noticed / (noticed + missed) > 0.7

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from upheld.checkers.exploration import explore
-from upheld.checkers.traces import judged, validate
-from upheld.checkers.traces.mapping import opened
-from upheld.checkers.traces.mutations import power
+from upheld.checkers.traces import trace_verdict, validate
+from upheld.checkers.traces.mapping import open_log
+from upheld.checkers.traces.mutations import run_mutations
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.errors import UsageError
 from upheld.specs.maps.etcd_raft import MAP
@@ -83,7 +83,7 @@ LOG = [
 
 
 def followed(log: list[Mapping[str, Any]]) -> Any:
-    return judged(validate(*opened(MAP, log)))
+    return trace_verdict(validate(*open_log(MAP, log)))
 
 
 def test_a_trace_of_etcd_is_a_run_of_raft_whose_members_change() -> None:
@@ -117,8 +117,8 @@ def test_a_wrong_value_is_told_at_its_line(number: int, instead: dict[str, Any],
 
 
 def test_most_changes_of_a_trace_are_noticed() -> None:
-    mapping, events = opened(MAP, LOG)
-    found = power(mapping, list(events), count=len(LOG))
+    mapping, events = open_log(MAP, LOG)
+    found = run_mutations(mapping, list(events), count=len(LOG))
     assert found.noticed >= 0.9 * (found.noticed + len(found.missed))
 
 

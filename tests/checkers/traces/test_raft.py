@@ -6,9 +6,9 @@ from collections.abc import Iterable
 
 import pytest
 
-from upheld.checkers.traces import judged, validate
+from upheld.checkers.traces import trace_verdict, validate
 from upheld.checkers.traces.logs import notes
-from upheld.checkers.traces.mapping import opened
+from upheld.checkers.traces.mapping import open_log
 from upheld.checkers.verdict import word
 from upheld.claims.consensus.raft import SYSTEM
 from upheld.harness.simulator.run import run_plan
@@ -29,7 +29,7 @@ def verdicts(seeds: Iterable[int], *mutants: str, profile: str = "crash,partitio
     found = []
     for seed in seeds:
         plan = generate_plan(SYSTEM, workload="key-value", seed=seed, mutants=mutants, profile=profile)
-        found.append(word(judged(validate(*opened(MAP, notes(run_plan(plan, SYSTEM).evidence.trace))))))
+        found.append(word(trace_verdict(validate(*open_log(MAP, notes(run_plan(plan, SYSTEM).evidence.trace))))))
     return found
 
 

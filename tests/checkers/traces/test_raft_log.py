@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.traces import judged, proves, validate
+from upheld.checkers.traces import trace_verdict, validate, verify_witness
 from upheld.checkers.traces.logs import notes
-from upheld.checkers.traces.mapping import opened
-from upheld.checkers.traces.mutations import power
+from upheld.checkers.traces.mapping import open_log
+from upheld.checkers.traces.mutations import run_mutations
 from upheld.checkers.verdict import word
 from upheld.claims.consensus.raft import SYSTEM
 from upheld.harness.simulator.run import run_plan
@@ -66,13 +66,13 @@ WRONG = {
 def test_a_trace_as_its_file_has_it_gets_the_verdict_of_its_table(case: str) -> None:
     noted = [Note(0, node, kind, tuple(facts)) for node, kind, *facts in (RIGHT | WRONG)[case]]
     events = json.loads(json.dumps(list(notes(Trace(noted, nodes=("n1", "n2", "n3"))))))
-    assert word(judged(validate(*opened(MAP, events)))) == ("upheld" if case in RIGHT else "refuted")
+    assert word(trace_verdict(validate(*open_log(MAP, events)))) == ("upheld" if case in RIGHT else "refuted")
 
 
 def test_the_steps_of_a_run_can_be_taken_again_and_most_changes_of_it_are_noticed() -> None:
     trace = run_plan(generate_plan(SYSTEM, workload="key-value", seed=0), SYSTEM).evidence.trace
-    mapping, read = opened(MAP, notes(trace))
+    mapping, read = open_log(MAP, notes(trace))
     events = list(read)
-    assert proves(mapping, events, judged(validate(mapping, events)).witness)
-    found = power(mapping, events, count=100)
+    assert verify_witness(mapping, events, trace_verdict(validate(mapping, events)).witness)
+    found = run_mutations(mapping, events, count=100)
     assert found.noticed >= 70

@@ -6,7 +6,7 @@ import pytest
 
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.refines import Refines
-from upheld.checkers.traces.runs import judged_apart
+from upheld.checkers.traces.runs import check_each_run
 from upheld.checkers.verdict import word
 from upheld.claims.sharding.transactions import SYSTEM
 from upheld.harness.simulator.run import run_plan
@@ -20,4 +20,4 @@ def test_a_run_is_judged_as_its_trace_is(mutants: tuple[str, ...], expected: str
     evidence = run_plan(plan, SYSTEM).evidence
     verdict = Refines(MAP)(evidence)
     assert word(verdict) == expected
-    assert verdict == judged_apart(MAP, {"trace": notes(evidence.trace)})
+    assert verdict == check_each_run(MAP, {"trace": notes(evidence.trace)})

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 import pytest
 
 from upheld.checkers.traces.logs import notes
-from upheld.checkers.traces.runs import judged_apart
+from upheld.checkers.traces.runs import check_each_run
 from upheld.checkers.verdict import Refuted, Verdict, word
 from upheld.claims.sharding.transactions import SYSTEM
 from upheld.harness.simulator.run import run_plan
@@ -27,7 +27,7 @@ MUTANTS = {
 
 def verdicts(seeds: Iterable[int], *mutants: str) -> list[Verdict]:
     plans = [generate_plan(SYSTEM, workload="transactions", seed=seed, mutants=mutants) for seed in seeds]
-    return [judged_apart(MAP, {"trace": notes(run_plan(plan, SYSTEM).evidence.trace)}) for plan in plans]
+    return [check_each_run(MAP, {"trace": notes(run_plan(plan, SYSTEM).evidence.trace)}) for plan in plans]
 
 
 def test_traces_of_the_reference_are_runs_of_the_protocol() -> None:
@@ -46,7 +46,7 @@ def test_the_logs_of_the_nodes_may_be_apart() -> None:
         node: [event for event in of_one if event["node"] == node] for node in dict.fromkeys(e["node"] for e in of_one)
     }
     assert len(logs) > 1
-    assert word(judged_apart(MAP, logs)) == "upheld"
+    assert word(check_each_run(MAP, logs)) == "upheld"
 
 
 @pytest.mark.parametrize("mutant", MUTANTS)

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.traces import judged, proves, validate
-from upheld.checkers.traces.growing import grown_from
-from upheld.checkers.traces.mutations import power
-from upheld.checkers.traces.together import follow_together
+from upheld.checkers.traces import trace_verdict, validate, verify_witness
+from upheld.checkers.traces.growing_set import grown_from
+from upheld.checkers.traces.interleaving import find_interleaving
+from upheld.checkers.traces.mutations import run_mutations
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.errors import UsageError
 from upheld.specs.protocols import Immutable, SpecStep, action, invariant, replace, step
@@ -83,10 +83,10 @@ def test_a_log_is_followed_as_the_definition_says(
     walk = Walk(edges, wrong)
     validator = validate(Walks(walk), log)
     assert (validator.end is None) == behaves(walk, log)
-    verdict = judged(validator)
+    verdict = trace_verdict(validator)
     assert isinstance(verdict, Refuted) == (validator.end is not None)
     if isinstance(verdict, Upheld):
-        assert proves(Walks(walk), log, verdict.witness)
+        assert verify_witness(Walks(walk), log, verdict.witness)
 
 
 def merged(one: list[Any], other: list[Any]) -> Iterator[list[Any]]:
@@ -103,7 +103,7 @@ def test_two_logs_are_one_run_when_some_order_of_them_is(
     edges: Mapping[int, Mapping[str, int]], one: list[dict[str, Any]], other: list[dict[str, Any]]
 ) -> None:
     walk = Walk(edges, set())
-    found = follow_together(Walks(walk), [one, other])
+    found = find_interleaving(Walks(walk), [one, other])
     is_a_run = any(behaves(walk, log) for log in merged(one, other))
     assert (found.places == (len(one), len(other))) == is_a_run
     assert found.events in merged(one, other) or not is_a_run
@@ -117,10 +117,10 @@ def test_clocks_that_are_close_leave_fewer_orders() -> None:
 
     walk = Timed(Walk({0: {"a": 1}, 1: {"b": 2}}, set()))
     late, early = [{"did": "a", "at": 1, "time": 5.0}], [{"did": "b", "at": 2, "time": 4.0}]
-    assert follow_together(walk, [late, early], window_s=2).places == (1, 1)
-    assert follow_together(walk, [late, early], window_s=0.5).places == (0, 0)
+    assert find_interleaving(walk, [late, early], window_s=2).places == (1, 1)
+    assert find_interleaving(walk, [late, early], window_s=0.5).places == (0, 0)
     with pytest.raises(UsageError, match="give the map a method time"):
-        follow_together(Walks(walk.protocol), [late, early], window_s=2)
+        find_interleaving(Walks(walk.protocol), [late, early], window_s=2)
 
 
 class Ladder(Walk):
@@ -131,7 +131,7 @@ class Ladder(Walk):
 
 
 def test_too_many_steps_that_nobody_logged_leave_it_undecided() -> None:
-    verdict = judged(validate(Walks(Ladder({}, set())), [{"did": "a", "at": 50}]))
+    verdict = trace_verdict(validate(Walks(Ladder({}, set())), [{"did": "a", "at": 50}]))
     assert isinstance(verdict, Undecided)
     assert verdict.reason.startswith("more than 12 steps that nobody logged")
 
@@ -140,7 +140,7 @@ def test_too_many_steps_that_nobody_logged_leave_it_undecided() -> None:
     ("log", "reason"), [([], "no events"), ([{"did": "a"}], "shows nothing that the protocol speaks of")]
 )
 def test_a_log_that_could_not_be_wrong_proves_nothing(log: list[dict[str, Any]], reason: str) -> None:
-    verdict = judged(validate(Walks(Walk({0: {"a": 0}}, set())), log))
+    verdict = trace_verdict(validate(Walks(Walk({0: {"a": 0}}, set())), log))
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
     assert reason in verdict.reason
@@ -183,7 +183,7 @@ class Letters:
     ],
 )
 def test_a_rejected_event_is_told_with_what_stands_against_it(event: dict[str, Any], problem: str) -> None:
-    verdict = judged(validate(Letters(), [{"letter": 1, "there": 1}, event]))
+    verdict = trace_verdict(validate(Letters(), [{"letter": 1, "there": 1}, event]))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story[0] == "Event 2 is no step that the protocol has here:"
     assert verdict.anomaly.story[-1].strip() == problem
@@ -191,9 +191,9 @@ def test_a_rejected_event_is_told_with_what_stands_against_it(event: dict[str, A
 
 def test_a_change_in_a_log_is_noticed_where_it_makes_a_difference() -> None:
     log = [{"letter": number, "there": number + 1} for number in range(8)]
-    assert power(Letters(), log, count=8).missed == ()
+    assert run_mutations(Letters(), log, count=8).missed == ()
     silent = [{"letter": event["letter"]} for event in log]
-    assert power(Letters(), silent, count=8).missed
+    assert run_mutations(Letters(), silent, count=8).missed
 
 
 @given(st.lists(st.tuples(st.integers(0, 5), st.sets(st.integers(0, 9), max_size=3))))

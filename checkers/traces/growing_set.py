@@ -1,7 +1,7 @@
-"""A set that grows by a few elements at a time without being copied, for the messages of a long log.
+"""A persistent set that grows without copying, for the messages of a long log.
 
-All sets that grew out of one another share a table of elements, each with its place; a set has those before its own end. Only a set that
-grows in a second way gets a table of its own.
+Sets derived from one another share a table of elements in insertion order, and each set is a prefix of it. The table is
+copied only when a set is extended for the second time.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from typing import Any
 
 
 class GrowingSet(AbstractSet[Any]):
-    """Does what a frozen set does, as far as protocols ask it.
+    """A replacement for `frozenset` with a fast union for a few new elements.
 
     Args:
-        places: the elements in order, each with its place.
-        end: how many of them are in this set.
-        total: the sum of their hashes.
+        places: The shared table: the position of each element, in insertion order.
+        end: The length of the prefix that belongs to this set.
+        total: The sum of the hashes of its elements.
     """
 
     __slots__ = ("end", "places", "total")
@@ -48,7 +48,7 @@ class GrowingSet(AbstractSet[Any]):
         return self is other or super().__eq__(other)
 
     def __getattr__(self, name: str) -> Any:
-        """Whatever else a frozen set can do."""
+        """Delegate all other methods to a `frozenset` copy."""
         return getattr(frozenset(self), name)
 
     def __or__(self, others: Iterable[Any]) -> AbstractSet[Any]:
@@ -62,6 +62,5 @@ class GrowingSet(AbstractSet[Any]):
 
 
 def grown_from(elements: Iterable[Any]) -> GrowingSet:
-    """The set of these elements."""
     places = {element: place for place, element in enumerate(dict.fromkeys(elements))}
     return GrowingSet(places, len(places), sum(map(hash, places)))

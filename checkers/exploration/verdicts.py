@@ -1,0 +1,88 @@
+"""Verdicts and explanations for the results of model checking."""
+
+from __future__ import annotations
+
+import inspect
+from textwrap import wrap
+from typing import Any, Final
+
+from ...specs.protocols.rules import Goal, Rules
+from ..verdict import Anomaly, Verdict, conclude
+from .changes import changes
+from .explore import ExplorationResult
+from .lasso import Lasso
+from .run import Behavior
+
+CHECKER: Final = "exploration"
+
+WIDTH: Final = 76
+"""The line width of a printed run, which fits 80 columns after an indent of four."""
+
+
+def invariant_verdict(rules: Rules, explored: ExplorationResult) -> Verdict:
+    """Return the verdict on the invariants for `explored`, a result of `explore(rules)`."""
+    about = {
+        "states": explored.states,
+        "generated": explored.generated,
+        "depth": explored.depth,
+        "fired": dict(explored.fired),
+    }
+    return conclude(
+        _broken(rules, explored),
+        doubt=explored.cut_short,
+        vacuous=_vacuous(rules, explored),
+        checker=CHECKER,
+        method=f"visiting {'' if explored.run or explored.cut_short else 'all '}{explored.states:,} states",
+        evidence=about,
+        notes=tuple(f"{name} was never enabled" for name in explored.never_fired),
+    )
+
+
+def liveness_verdict(goal: Goal, lasso: Lasso | None, states: int) -> Verdict:
+    """Return the verdict on the liveness property `goal`, given the result of `find_lasso` and the number of states."""
+    anomaly = None
+    if lasso is not None:
+        steps, cycle = lasso.back_to, len(lasso.run.steps) - lasso.back_to
+        then = f"the run repeats the last {_steps(cycle)} forever" if cycle else "the run stutters forever"
+        when = f"After {_steps(steps)}" if steps else "From the initial state"
+        head = f"A fair run violates the liveness property: {_describe(goal.name, goal.holds)} {when} {then}."
+        anomaly = Anomaly(kind=_kebab(goal.name), story=(head, *format_run(lasso.run)))
+    method = f"searching for fair cycles in {states:,} states"
+    return conclude(anomaly, checker=CHECKER, method=method, evidence={"states": states})
+
+
+def format_run(run: Behavior) -> list[str]:
+    """Return a line for each step, followed by the changes that it made."""
+    lines = []
+    for number, (step, before, after) in enumerate(zip(run.steps, run.states, run.states[1:], strict=False), 1):
+        lines += wrap(f"{number:>4}  {step}", WIDTH, subsequent_indent=" " * 8, drop_whitespace=True)
+        for change in changes(before, after):
+            lines += wrap(f"{'':10}{change}", WIDTH, subsequent_indent=" " * 12)
+    return lines
+
+
+def _broken(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
+    if explored.run is None:
+        return None
+    rule = _describe(explored.broken, rules.invariants[explored.broken])
+    head = f"After {_steps(len(explored.run.steps))} an invariant is violated: {rule}"
+    return Anomaly(kind=_kebab(explored.broken), story=(head, *format_run(explored.run)))
+
+
+def _vacuous(rules: Rules, explored: ExplorationResult) -> str:
+    if not rules.invariants:
+        return "the protocol has no invariants; mark one with @invariant"
+    return "" if explored.generated > 1 else "no action is enabled in the initial state"
+
+
+def _describe(name: str, rule: Any) -> str:
+    """Return the first line of a rule's docstring, or else its name."""
+    return (inspect.getdoc(rule) or f"{name}.").partition("\n")[0]
+
+
+def _steps(number: int) -> str:
+    return "1 step" if number == 1 else f"{number:,} steps"
+
+
+def _kebab(name: str) -> str:
+    return name.replace("_", "-")

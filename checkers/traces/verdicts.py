@@ -1,0 +1,99 @@
+"""Verdicts and explanations for the results of trace validation."""
+
+from __future__ import annotations
+
+import inspect
+import json
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from ..verdict import Anomaly, Upheld, Verdict, conclude
+from .interleaving import InterleavingResult
+from .mapping import Event
+from .mismatch import closest_mismatch
+from .mutations import MutationResult
+from .validate import StopReason, Validator, witness
+
+CHECKER: Final = "behaviour"
+
+QUOTED_MAX: Final = 200
+"""The most characters of an event that are quoted."""
+
+REJECTED: Final = "no-behaviour"
+UNKNOWN: Final = "the mapping has no step for this event"
+
+
+def trace_verdict(validator: Validator, mutations: MutationResult | None = None) -> Verdict:
+    """Return the verdict for a validated log, including the result of mutation testing if there is one."""
+    steps = witness(next(iter(validator.states.values())))
+    taken = Counter(step.action for each in steps for step in each)
+    is_whole = taken and not validator.end
+    never = [each.name for each in validator.rules.actions if is_whole and each.name not in taken]
+    verdict = conclude(
+        _anomaly(validator, validator.end) if validator.end and not validator.end.doubt else None,
+        doubt=f"{validator.end.doubt}, at event {validator.events + 1:,}" if validator.end else "",
+        vacuous=_vacuous(validator, taken),
+        checker=CHECKER,
+        model=type(validator.mapping.protocol).__name__,
+        method=f"validating {validator.events:,} events",
+        evidence={
+            "events": validator.events,
+            "steps": dict(taken),
+            "compared": dict(validator.compared),
+            "states": validator.states_most,
+            **({"noticed": mutations.noticed, "missed": list(mutations.missed)} if mutations else {}),
+        },
+        notes=(
+            *([f"the log has no {', '.join(never)}"] if never else []),
+            *(_mutation_notes(mutations) if mutations else []),
+        ),
+    )
+    return replace(verdict, witness=steps) if isinstance(verdict, Upheld) else verdict
+
+
+def interleaving_verdict(found: InterleavingResult, logs: Mapping[str, Sequence[Event]]) -> Verdict:
+    """Return the verdict for several logs that were validated as one run."""
+    verdict = trace_verdict(found.validator)
+    waiting = {path: place for path, place in zip(logs, found.places, strict=True) if place < len(logs[path])}
+    if not waiting:
+        return verdict
+    about = {name: getattr(verdict, name) for name in ("checker", "model", "method", "evidence")}
+    lines = [f"After {found.validator.events:,} events none of these can come next, in any interleaving:"]
+    for path, place in waiting.items():
+        event = logs[path][place]
+        miss = closest_mismatch(found.validator, event)
+        lines += [f"  {path}, event {place + 1:,}: {quoted(event)}", f"    {miss.problem if miss else UNKNOWN}"]
+    return conclude(None if found.doubt else Anomaly(kind=REJECTED, story=tuple(lines)), doubt=found.doubt, **about)
+
+
+def _mutation_notes(result: MutationResult) -> list[str]:
+    missed = f"; missed: {', '.join(result.missed)}" if result.missed else ""
+    return [f"{result.noticed:,} of {result.noticed + len(result.missed):,} mutations of the log were detected{missed}"]
+
+
+def _anomaly(validator: Validator, end: StopReason) -> Anomaly:
+    number = validator.events + 1
+    if end.broken:
+        description = inspect.getdoc(validator.rules.invariants[end.broken]) or end.broken
+        head = f"After event {number:,} an invariant is violated: {description.partition(chr(10))[0]}"
+        return Anomaly(kind=end.broken.replace("_", "-"), story=(head, f"  {quoted(end.event)}"))
+    miss = closest_mismatch(validator, end.event)
+    problem = f"  {miss.problem if miss else UNKNOWN}"
+    head = f"Event {number:,} matches no enabled step of the protocol:"
+    return Anomaly(kind=REJECTED, story=(head, f"  {quoted(end.event)}", problem))
+
+
+def quoted(event: Event) -> str:
+    """Format an event as JSON, truncated to `QUOTED_MAX` characters."""
+    text = json.dumps(event, ensure_ascii=False, default=str)
+    return text if len(text) <= QUOTED_MAX else text[:QUOTED_MAX] + "…"
+
+
+def _vacuous(validator: Validator, taken: Counter[str]) -> str:
+    if not validator.events:
+        return "the log has no events"
+    if not taken:
+        return "no event is a step of the protocol"
+    return "" if validator.compared else "no field of the log was compared with the protocol's state"
