@@ -34,6 +34,7 @@ from ..histories.values import Value
 from .renamed import MODEL_OLD_NAMES, member_name
 
 S = TypeVar("S", bound=Hashable)
+S_co = TypeVar("S_co", bound=Hashable, covariant=True)
 
 
 class Call(msgspec.Struct, frozen=True, gc=False):
@@ -248,7 +249,7 @@ class ExplanationHints(Protocol[S]):
         ...
 
 
-class SearchHints(Protocol[S]):
+class SearchHints(Protocol[S_co]):
     """Optional members that enable faster strategies.
 
     Verdicts depend on these, and a subclass may change `step` arbitrarily. So a user's model does not inherit them: they
@@ -267,11 +268,11 @@ class SearchHints(Protocol[S]):
     cells_start: Value
     as_deque: DequeShape | None
 
-    def state_after(self, call: Call, result: Value) -> Iterable[S]:
+    def state_after(self, call: Call, result: Value) -> Iterable[S_co]:
         """Yield the state after the operation if its result determines it. A search for a violation can start there."""
         ...
 
-    def states_before(self, call: Call, result: Value) -> Iterable[S]:
+    def states_before(self, call: Call, result: Value) -> Iterable[S_co]:
         """Yield every state in which `call` can return `result`, or nothing if there are too many.
 
         This is the alternative to `state_after` for models in which no result determines the state.

@@ -56,7 +56,7 @@ def infer_counter(history: History, declared: Counter | None = None) -> tuple[Hi
     if (
         declared is not None
         or len(reads) > 1
-        or any(word.sign and word.answers != "nothing" for word in words.values())
+        or any(word.sign and word.returns != "nothing" for word in words.values())
     ):
         return normalized, KnownWorkload("counter", note, model=model)
     from ..invariants import Counter as Sums  # noqa: PLC0415  # noqa: PLC0415  # slow to import, and rarely needed
@@ -141,7 +141,7 @@ def _named_parts(recorded: Map) -> tuple[Value, Value] | None:
 
 def _refine_by_results(revision: Revision, action: str, word: Word) -> Word:
     """Refine the meaning of an update by its results: numbers are sums, unless they only report success."""
-    if not word.sign or word.answers != "nothing":
+    if not word.sign or word.returns != "nothing":
         return word
     selected = (
         revision.does(action) & revision.has_value(revision.result) & (revision.raw_result != revision.raw_argument)
@@ -156,7 +156,7 @@ def _refine_by_results(revision: Revision, action: str, word: Word) -> Word:
                 f"{revision.example(selected)} occurs more than once. If 1 is the sum, name the action {action}_and_get; "
                 "if it counts changed rows, omit it"
             )
-        return word._replace(answers="before" if 0 in recorded else "after")
+        return word._replace(returns="before" if 0 in recorded else "after")
     if not all(type(value) is int or is_acknowledgement(value) for value in recorded):
         raise Unclear(f"the result of {revision.example(selected)} is unclear; if it is the sum, record it as a number")
     revision.result = np.where(revision.does(action), np.int32(ABSENT), revision.result)

@@ -69,8 +69,8 @@ def guess_workload(shapes: Shapes) -> KnownWorkload:
     if candidates:
         options = " or ".join(f"--model {name}" for name in candidates)
         return KnownWorkload("", problem=f"the actions {named} do not determine a model; pass {options}")
-    noun = "action" if len(actions) == 1 else "actions"
-    problem = f"no built-in model has the {noun} {named}; see `upheld list models`, or pass --model file.py:Model"
+    missing = f"the action {actions[0]!r}" if len(actions) == 1 else f"all of the actions {named}"
+    problem = f"no built-in model has {missing}; see `upheld list models`, or pass --model file.py:Model"
     return KnownWorkload("", problem=problem)
 
 

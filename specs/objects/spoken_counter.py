@@ -18,11 +18,11 @@ class Word(NamedTuple):
 
     Attributes:
         sign: 1 if the action adds, -1 if it subtracts, and 0 if it only reads.
-        answers: Whether it returns the sum `before` the change, the sum `after` it, or `nothing`.
+        returns: Whether it returns the sum `before` the change, the sum `after` it, or `nothing`.
     """
 
     sign: int
-    answers: Literal["before", "after", "nothing"]
+    returns: Literal["before", "after", "nothing"]
 
 
 class SpokenCounter(AliasedModel):
@@ -39,13 +39,13 @@ class SpokenCounter(AliasedModel):
     def __init__(self, words: Mapping[str, Word], initial: Value | Missing = MISSING) -> None:
         self._words, self._initial = words, initial
         self.actions = frozenset(words)
-        self.acknowledgements = {action: None for action, word in words.items() if word.answers == "nothing"}
+        self.acknowledgements = {action: None for action, word in words.items() if word.returns == "nothing"}
 
     @property
     def acts_as(self) -> ActsAs | None:
         """The declaration that selects the ticket monitor, if every update is a fetch-and-add."""
         known = {(1, "before"): "take", (0, "before"): "look", (0, "after"): "look"}
-        words = {action: known.get((word.sign, word.answers), "") for action, word in self._words.items()}
+        words = {action: known.get((word.sign, word.returns), "") for action, word in self._words.items()}
         return None if self.initial() or "" in words.values() else ActsAs("tickets", words)
 
     def with_initial(self, value: Value) -> Self:
@@ -59,15 +59,15 @@ class SpokenCounter(AliasedModel):
 
     def step(self, state: int, call: Call) -> Iterator[tuple[int, Value]]:
         after = state + self._change(call)
-        yield after, {"before": state, "after": after, "nothing": None}[self._words[call.action].answers]
+        yield after, {"before": state, "after": after, "nothing": None}[self._words[call.action].returns]
 
     def is_pure(self, call: Call, result: Value) -> bool:  # noqa: ARG002  # noqa: ARG002
         return not self._words[call.action].sign
 
     def states_before(self, call: Call, result: Value) -> Iterator[int]:
         word = self._words[call.action]
-        if word.answers != "nothing" and type(result) is int:
-            yield result - (self._change(call) if word.answers == "after" else 0)
+        if word.returns != "nothing" and type(result) is int:
+            yield result - (self._change(call) if word.returns == "after" else 0)
 
     def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[int]:
         """Yield the first observed sum minus the changes before it, allowing for operations that completed near it."""

@@ -83,8 +83,8 @@ class Paxos:
         """Phase 1b."""
         if ballot <= state.promised[acceptor] or Prepare(ballot) not in state.messages:
             return None
-        answer = Promise(acceptor, ballot, state.votes[acceptor])
-        return replace(state, promised=put(state.promised, acceptor, ballot), messages=state.messages | {answer})
+        reply = Promise(acceptor, ballot, state.votes[acceptor])
+        return replace(state, promised=put(state.promised, acceptor, ballot), messages=state.messages | {reply})
 
     @action("proposals")
     def propose(self, state: State, proposal: Propose) -> State | None:

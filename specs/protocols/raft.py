@@ -40,12 +40,12 @@ class Raft(ElectionSafety):
     @action("nodes", RequestVote)
     def vote(self, state: State, number: int, request: RequestVote) -> State | None:
         """A node votes for the first candidate of a term whose log is up to date."""
-        voter, answer = in_term(state.nodes[number], request.term), set[Vote]()
+        voter, reply = in_term(state.nodes[number], request.term), set[Vote]()
         if number == request.candidate or request.term < voter.term:
             return None
         if voter.voted_for in {None, request.candidate} and self.may_lead(request.log, voter.log):
-            voter, answer = replace(voter, voted_for=request.candidate), {Vote(request.term, number, request.candidate)}
-        return State(put(state.nodes, number, voter), state.messages | answer)
+            voter, reply = replace(voter, voted_for=request.candidate), {Vote(request.term, number, request.candidate)}
+        return State(put(state.nodes, number, voter), state.messages | reply)
 
     def may_lead(self, log: Log, of_voter: Log) -> bool:
         """Return whether `log` is at least as up-to-date as the voter's (section 5.4.1)."""

@@ -84,8 +84,8 @@ class Election(ElectionSafety):
             return None
         is_later = request.term > voter.term
         voter = Node(request.term, request.candidate) if is_later else replace(voter, voted_for=request.candidate)
-        answer = Vote(request.term, node, request.candidate)
-        return State(put(state.nodes, node, voter), state.messages | {answer})
+        reply = Vote(request.term, node, request.candidate)
+        return State(put(state.nodes, node, voter), state.messages | {reply})
 
     def may_vote(self, voter: Node, request: RequestVote) -> bool:
         is_free = voter.voted_for in {None, request.candidate}

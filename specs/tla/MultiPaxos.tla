@@ -21,8 +21,8 @@ Promise(n, b) ==
     /\ UNCHANGED <<applied, proposals, votes, decided>>
 
 IsSafe(s, c, heard) ==
-    LET told == {v \in UNION {p.votes : p \in heard} : v.slot = s}
-    IN  told = {} \/ \E v \in told : v.command = c /\ \A other \in told : other.ballot <= v.ballot
+    LET reported == {v \in UNION {p.votes : p \in heard} : v.slot = s}
+    IN  reported = {} \/ \E v \in reported : v.command = c /\ \A other \in reported : other.ballot <= v.ballot
 
 Propose(s, b, c) ==
     /\ ~\E p \in proposals : p.slot = s /\ p.ballot = b

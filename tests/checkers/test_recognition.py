@@ -67,7 +67,7 @@ def test_a_model_of_ones_own_is_given_the_history_as_it_is() -> None:
 
 def test_a_header_that_names_another_object_than_it_tells_of_is_a_problem() -> None:
     assert "does not have push" in about("0 push 1 -> null", model="register").problem
-    assert "there are register" in about("0 push 1 -> null", model="heap").problem
+    assert "the models are register" in about("0 push 1 -> null", model="heap").problem
 
 
 @pytest.mark.parametrize(
@@ -124,16 +124,19 @@ def test_a_workload_is_known_by_what_its_operations_ask_and_answer(name: str, te
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ("0 add 1 -> null; 0 read", "say --model counter"),
-        ("0 pop -> 1", "say --model stack"),
+        ("0 add 1 -> null; 0 read", "pass --model counter"),
+        ("0 pop -> 1", "pass --model stack"),
         ('0 txn [["append","x",1]] -> [["append","x",1]]', "no checker for this yet"),
-        ("0 elect n1 -> true", "no checker for this yet"),
-        ("0 offer 1 -> true; 1 peek -> 1; 1 poll -> 1", "what peek does. Without it this is about a queue"),
-        ("0 increment -> null; 0 reset -> null; 1 value -> 0", "what reset does. Without it this is about a counter"),
+        ("0 elect n1 -> true", "no built-in model has the action 'elect'"),
+        ("0 offer 1 -> true; 1 peek -> 1; 1 poll -> 1", "what peek does. Without it this is a history of a queue"),
+        (
+            "0 increment -> null; 0 reset -> null; 1 value -> 0",
+            "what reset does. Without it this is a history of a counter",
+        ),
         ('0 txn {"compare":1} -> true', "no checker for this yet"),
         ('0 put ["x",1] -> null; 0 append ["x",2] -> null; 0 get x -> [1,2]', "no checker for this yet"),
-        ("0 generate -> null", "do not say which identifier"),
-        ("", "no operation of a client"),
+        ("0 generate -> null", "do not include the generated ID"),
+        ("", "no client operations"),
     ],
 )
 def test_what_nobody_can_judge_is_said_with_what_to_do(text: str, problem: str) -> None:
@@ -226,18 +229,18 @@ def test_requests_and_answers_are_understood_however_they_are_written(text: str,
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ("0 put 3 -> null; 1 get cart -> 3", 'get("cart") -> 3 seems to name a key, and put(3) -> null names none'),
-        ("0 write -> 5; 1 invoke write", "nobody knows what write() was to write"),
-        ("0 write 5 -> false", "did it take effect?"),
-        ("0 cas [1,2] -> 7", "did cas([1,2]) -> 7 take effect?"),
-        ("0 increment -> 1; 1 increment -> 1", "If 1 is the sum, call it increment_and_get"),
-        ('0 put ["a",1] -> null; 1 mget ["a","b"] -> [1,2]', "asks for several keys"),
-        ("0 withdraw 5 -> false; 1 balance -> 0", "did it take effect? If not, record it as a fail"),
-        ('0 put ["x",1] -> null; 1 get x -> [1,{"version":7}]', "which part of it was written?"),
-        ("0 enqueue 1 -> null; 0 enqueue 2 -> null; 1 dequeue -> [1,2]", "which part of it was written?"),
-        ('0 add 1 -> null; 1 read -> [{"id":1,"at":7}]', "which part of it was written?"),
-        ("0 write 1 -> null; 0 write 2 -> null; 1 read -> [2]", "what a register holds, or all that was written"),
-        ("0 generate -> [1,2]; 0 generate -> [2,3]", "is each one identifier, or several?"),
+        ("0 put 3 -> null; 1 get cart -> 3", 'get("cart") -> 3 seems to name a key, but put(3) -> null does not'),
+        ("0 write -> 5; 1 invoke write", "the value of write() is unknown"),
+        ("0 write 5 -> false", "is ok but returned false"),
+        ("0 cas [1,2] -> 7", "unclear whether cas([1,2]) -> 7 took effect"),
+        ("0 increment -> 1; 1 increment -> 1", "If 1 is the sum, name the action increment_and_get"),
+        ('0 put ["a",1] -> null; 1 mget ["a","b"] -> [1,2]', "reads several keys"),
+        ("0 withdraw 5 -> false; 1 balance -> 0", "if it did not take effect, record it as a fail"),
+        ('0 put ["x",1] -> null; 1 get x -> [1,{"version":7}]', "record reads in the same form as writes"),
+        ("0 enqueue 1 -> null; 0 enqueue 2 -> null; 1 dequeue -> [1,2]", "record reads in the same form as writes"),
+        ('0 add 1 -> null; 1 read -> [{"id":1,"at":7}]', "record reads in the same form as writes"),
+        ("0 write 1 -> null; 0 write 2 -> null; 1 read -> [2]", "a register's value or the list of all values written"),
+        ("0 generate -> [1,2]; 0 generate -> [2,3]", "each could be one ID or several"),
     ],
 )
 def test_what_may_mean_several_things_is_asked_about(text: str, problem: str) -> None:
@@ -273,8 +276,8 @@ def test_text_that_looks_like_the_number_that_was_written_is_pointed_out() -> No
 def test_a_name_that_several_clients_give_is_that_of_a_lock() -> None:
     found = about("0 acquire a -> null; 1 acquire b -> null; 0 release a -> null; 1 acquire a -> null")
     assert (found.name, [operation.key for operation in found.history.operations]) == ("mutex", ["a", "b", "a", "a"])
-    assert "may name a lock, or who takes it" in about("0 acquire a -> null; 1 acquire b -> null").problem
-    assert "did process 0: acquire() -> 0.5 work?" in about("0 acquire -> 0.5").problem
+    assert "may name a lock, or its holder" in about("0 acquire a -> null; 1 acquire b -> null").problem
+    assert "whether process 0: acquire() -> 0.5 succeeded" in about("0 acquire -> 0.5").problem
     assert "did process 1: acquire() -> null work?" in about("0 acquire -> OK; 1 acquire -> null").problem
 
 
@@ -292,7 +295,7 @@ def test_numbers_that_acquire_answers_are_fences_unless_they_only_say_yes_or_no(
 def test_names_of_actions_are_told_where_others_are_used() -> None:
     found = about("0 lock -> null")
     assert [event.action for event in found.history] == ["acquire", "acquire"]
-    assert found.notes[0] == "lock is taken for acquire"
+    assert found.notes[0] == "lock is treated as acquire"
     assert about("0 w 1 -> null; 0 juggle").history == history("0 w 1 -> null; 0 juggle")
     assert recognise(history("0 set 1 -> null; 0 get -> null"), "lossy-map").notes == ()
 

@@ -25,7 +25,10 @@ def test_standard_output_is_for_pipes(upheld: Callable[..., Any]) -> None:
 def test_an_anomaly_that_does_not_fit_is_misuse_and_leaves_no_file(upheld: Callable[..., Any]) -> None:
     result = upheld("generate", "made.jsonl", "--model", "stack", "--anomaly", "stale-read")
     assert result.status == 2
-    assert "no 'stale-read' fits stack; there are duplicate, lost-element, out-of-order, phantom" in result.err
+    assert (
+        "cannot plant 'stale-read' in stack; available anomalies: duplicate, lost-element, out-of-order, phantom"
+        in result.err
+    )
     assert not Path("made.jsonl").exists()
 
 

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from upheld.specs.objects.registry import MODELS, add_model
+
 LAMP = """
 class Lamp:
     actions = frozenset({"flip"})
@@ -37,8 +39,8 @@ def test_a_history_is_judged_and_drawn_by_it(upheld) -> None:
         ("actions", "verbs", "lamp.py:Lamp is no model, since it has no `actions`"),
         ("def initial(self)", "def __init__(self, watts)", "cannot be made without arguments"),
         ("not is_on,", "1 + call.argument,", "lamp.py, line 9: the model raised TypeError"),
-        ("not is_on,", "[not is_on],", "a state is hashable"),
-        ("yield", "return", "`step` yields pairs"),
+        ("not is_on,", "[not is_on],", "states must be hashable"),
+        ("yield", "return", "`step` must yield (state, result) pairs"),
     ],
 )
 def test_a_mistake_in_it_is_told_in_a_sentence(command, right, wrong, said, upheld) -> None:
@@ -47,3 +49,48 @@ def test_a_mistake_in_it_is_told_in_a_sentence(command, right, wrong, said, uphe
     result = upheld(command, "flips.txt", "--model", "lamp.py:Lamp")
     assert (result.status, len(result.err.splitlines())) == (2, 1)
     assert said in result.err
+
+
+LATCH = '''
+from upheld.specs.model import Call
+from upheld.specs.objects.base import BuiltinModel, CallMix, without_argument
+
+
+def closed_again(stage):
+    stage.call(0, "trip")
+    stage.call(1, "probe", result=False)
+
+
+class Latch(BuiltinModel):
+    """A latch: `trip` opens it forever, and `probe` returns whether it is open."""
+
+    name = "latch"
+    actions = frozenset({"trip", "probe"})
+    is_guessable = True
+    synonyms = {"probe": ("is-open",)}
+    call_mix = CallMix(ask=lambda bits, key, *_: Call("probe" if bits & 7 else "trip", key), change=without_argument("trip"))
+    scenes = {"stale-read": closed_again}
+
+    def initial(self):
+        return False
+
+    def step(self, state, call):
+        yield (True, None) if call.action == "trip" else (state, state)
+'''
+
+
+def test_a_builtin_model_is_one_file_and_one_line(upheld, monkeypatch, request) -> None:
+    Path("latch_model.py").write_text(LATCH)
+    monkeypatch.syspath_prepend(Path.cwd())
+    request.addfinalizer(lambda: MODELS.pop("latch", None))
+    add_model("latch_model:Latch")
+
+    assert "A latch: `trip` opens it forever" in upheld("list", "models", "--json").out
+    for options, status in (((), 0), (("--anomaly", "stale-read"), 1)):
+        assert upheld("generate", "latch.jsonl", "--model", "latch", "--operations", "50", *options).status == 0
+        assert upheld("check", "latch.jsonl").status == status
+        assert upheld("check", "latch.jsonl", "--model", "latch").status == status
+    Path("unnamed.txt").write_text("0 invoke trip\n0 ok trip null\n1 invoke isOpen\n1 ok isOpen false\n")
+    guessed = upheld("check", "unnamed.txt", "--json")
+    assert guessed.status == 1
+    assert "the model latch was guessed from the actions probe, trip" in guessed.out

@@ -72,7 +72,7 @@ def test_a_broken_variant_is_refuted_by_a_run_that_fits_a_terminal(
     result = upheld("spec", "explore", "raft", "--variant", "log-not-on-disk")
     assert result.status == 1
     _, head, *run = result.out.splitlines()
-    assert head.startswith("    After 9 steps this is not true: A leader has all that a majority acknowledged")
+    assert head.startswith("    After 9 steps an invariant is violated: A leader has every entry that was committed")
     assert max(map(len, run)) <= 80
     golden("spec-raft.txt", result.out)
 
@@ -99,7 +99,7 @@ def test_a_run_without_end_is_written_with_its_circle(upheld: Callable[..., Any]
     invariants, goal = told["verdicts"]
     assert (invariants["verdict"], goal["verdict"], goal["about"]) == ("upheld", "refuted", "broken")
     assert goal["anomaly"]["story"][0] == (
-        "A fair run never comes to this: It breaks. From the beginning the last 2 steps are repeated for ever."
+        "A fair run violates the liveness property: It breaks. From the initial state the run repeats the last 2 steps forever."
     )
     assert goal["run"]["loop"] == 0
     assert [state["state"] for state in goal["run"]["states"]] == ["off", "on", "off"]
@@ -116,11 +116,11 @@ BROKEN = {
     "import nothing_of_that_name": "cannot be imported: ModuleNotFoundError",
     "SPEC = 1": "SPEC is a int; it should be an upheld.specs.protocols.Specification",
     "x = 1": "exports no SPEC",
-    LOCK.replace("processes: int = 2", "processes: int"): "the bound processes of lock needs a whole number",
+    LOCK.replace("processes: int = 2", "processes: int"): "the bound processes of lock needs an integer default",
     LOCK.replace('@action("processes")', '@action("process")'): "did you mean processes?",
     LOCK.replace(
         "return State(put(state.inside, process, True))", "return State([process])"
-    ): "states are made of tuples",
+    ): "build states from tuples",
     LOCK.replace(
         "return State(put(state.inside, process, True))", "return state.outside"
     ): "line 16, in enter: AttributeError",
@@ -143,11 +143,11 @@ def test_a_specification_that_is_broken_is_told_in_a_sentence(content: str, uphe
     [
         (("two-phas",), "there is no protocol 'two-phas'; did you mean two-phase?"),
         (("no_such_file.py",), "no_such_file.py"),
-        (("paxos", "--bounds", "ballots"), "--bounds: 'ballots' is no bound; say managers=7"),
+        (("paxos", "--bounds", "ballots"), "--bounds: 'ballots' is not a bound; use NAME=N"),
         (("paxos", "--bounds", "ballot=2"), "did you mean ballots?"),
-        (("paxos", "--variant", "slow"), "paxos has no variant 'slow'"),
-        (("paxos", "--refinement"), "does not say what it refines"),
-        (("paxos", "--symmetry"), "no method 'unnamed'"),
+        (("paxos", "--variant", "slow"), "paxos has no mutant 'slow'"),
+        (("paxos", "--refinement"), "needs an 'abstraction'"),
+        (("paxos", "--symmetry"), "needs a method 'unnamed'"),
     ],
 )
 def test_what_makes_no_sense_is_refused(arguments: tuple[str, ...], problem: str, upheld: Callable[..., Any]) -> None:
@@ -161,14 +161,14 @@ def test_protocols_are_listed_and_shown(upheld: Callable[..., Any]) -> None:
     names = [row["protocol"] for row in json.loads(upheld("spec", "list", "--json").out)["protocols"]]
     assert "raft" in names
     shown = upheld("spec", "show", "atomic-commit", "--bounds", "managers=1").out
-    assert "commits-unprepared: A manager commits although others are working." in shown
+    assert "commits-unprepared: A manager commits while others are still working." in shown
     assert "├─╼ 3 commit(0)" in shown
     assert "too many to draw" in upheld("spec", "show", "paxos").out
     told = json.loads(upheld("spec", "show", "two-phase", "--json").out)
     assert told["actions"][0] == {
         "action": "prepare",
         "fair": "weak",
-        "what": "A manager can commit, and says so.",
+        "what": "A manager prepares and votes to commit.",
     }
 
 
@@ -212,10 +212,28 @@ def test_a_log_or_map_that_cannot_be_read_is_told_in_a_sentence(upheld: Callable
     for result, problem in (
         (followed(upheld, '{"who": 1}', "who?"), "log.jsonl, line 2"),
         (followed(upheld, '{"name": 1}'), "line 9, in steps: KeyError: 'who'"),
-        (upheld("spec", "trace", "log.jsonl", "--map", "upheld.specs.maps.raft_elections"), "reads traces of upheld"),
+        (upheld("spec", "trace", "log.jsonl", "--map", "upheld.specs.maps.raft_elections"), "needs an upheld trace"),
         (followed(upheld, mapping="MAP = 1"), "MAP has no 'protocol'"),
         (followed(upheld, mapping="x = 1"), "exports no MAP"),
         (upheld("spec", "trace", "nothing.jsonl", "--map", "door.py"), "door.py: exports no MAP"),
     ):
         assert (result.status, len(result.err.splitlines())) == (2, 1)
         assert problem in result.err
+
+
+@pytest.mark.parametrize(
+    ("new", "old"),
+    [(("--fingerprints",), ("--lean",)), (("--mutant", "commits-early"), ("--variant", "commits-early"))],
+)
+def test_old_options_are_aliases(new: tuple[str, ...], old: tuple[str, ...], upheld: Callable[..., Any]) -> None:
+    first, second = (upheld("spec", "explore", "two-phase", *options) for options in (new, old))
+    assert (first.status, first.out) == (second.status, second.out)
+    assert first.status in {0, 1}
+    assert f"{new[0]}, {old[0]}" in upheld("spec", "explore", "--help").out
+
+
+def test_mutations_is_an_alias_of_changes(upheld: Callable[..., Any]) -> None:
+    old = followed(upheld, '{"who": 1, "inside": 1}', '{"who": 0, "inside": 2}')
+    new = upheld("spec", "trace", "log.jsonl", "--map", f"map_{abs(hash(LETTERS))}.py", "--mutations", "5", "--json")
+    assert json.loads(new.out)["evidence"] == json.loads(old.out)["evidence"]
+    assert json.loads(new.out)["evidence"]["noticed"]

@@ -119,8 +119,11 @@ def test_however_many_operations_there_are_they_come_in_small_pieces() -> None:
 @pytest.mark.parametrize(
     ("options", "complaint"),
     [
-        ({"anomaly": "duplicate"}, "no 'duplicate' fits register; there are non-monotonic-read, overwritten-read, "),
-        ({"anomaly": "stale-read", "processes": 2}, "an anomaly needs 3 processes, and there are 2"),
+        (
+            {"anomaly": "duplicate"},
+            "cannot plant 'duplicate' in register; available anomalies: non-monotonic-read, overwritten-read, ",
+        ),
+        ({"anomaly": "stale-read", "processes": 2}, "an anomaly needs 3 processes, got 2"),
         ({"anomaly": "overwritten-read", "keys": 1}, "overwritten-read needs 2 keys"),
         ({"model": "registr"}, "there is no model 'registr'; did you mean register"),
         ({"operations": 0}, "at least 1"),

@@ -85,7 +85,9 @@ def test_an_old_override_that_calls_super_is_used_by_the_checker() -> None:
                 raise MalformedHistory("unlucky")
 
     assert models.get_with_initial(Offset())(1).initial() == 2
-    assert isinstance(check_linearizability(parse("0 invoke write 1\n0 ok write"), Offset()), Upheld)
+    assert isinstance(
+        check_linearizability(parse("0 invoke write 1\n0 ok write\n0 invoke read\n0 ok read 1"), Offset()), Upheld
+    )
     for operation, message in (("write 13", "unlucky"), ("cas 1", "pair")):
         with pytest.raises(MalformedHistory, match=message):
             check_linearizability(parse(f"0 invoke {operation}"), Offset())

@@ -45,13 +45,13 @@ def test_keys_meet_as_json_values_do() -> None:
 
 @pytest.mark.parametrize("steps", ["null", "1", '["r","x",null]', '[["append","x",1]]', '[["w","x"]]'])
 def test_a_transaction_that_is_made_of_something_else_is_refused(steps: str) -> None:
-    with pytest.raises(MalformedHistory, match="a transaction is made of"):
+    with pytest.raises(MalformedHistory, match="a transaction consists of"):
         Linearizable("multi-register").check(parse(f"0 invoke txn {steps}"))
 
 
 @pytest.mark.parametrize("answer", ["null", "[]", '[["r","y",1]]', '[["r","x"]]', '[["w","x",null]]'])
 def test_an_answer_to_another_transaction_is_questioned_not_refuted(answer: str) -> None:
-    with pytest.raises(MalformedHistory, match="does not answer"):
+    with pytest.raises(MalformedHistory, match="is not a result of"):
         Linearizable("multi-register").check(parse(f'0 invoke txn [["r","x",null]]\n0 ok txn {answer}'))
 
 

@@ -76,9 +76,9 @@ def test_a_bound_or_variant_that_is_unknown_is_refused_with_those_that_there_are
     found = specification("two-phase")
     with pytest.raises(UsageError, match=r"two-phase has no bound 'mangers'; did you mean managers\?"):
         found.built(bounds={"mangers": 3})
-    with pytest.raises(UsageError, match="has no variant 'slow'; it has commits-early, aborts-alone"):
+    with pytest.raises(UsageError, match="has no mutant 'slow'; it has commits-early, aborts-alone"):
         found.built("slow")
-    with pytest.raises(UsageError, match="managers=0: a bound is at least 1"):
+    with pytest.raises(UsageError, match="managers=0: a bound must be at least 1"):
         found.built(bounds={"managers": 0})
     with pytest.raises(UsageError, match=r"there is no protocol 'paxso'; did you mean paxos\?"):
         specification("paxso")

@@ -108,7 +108,7 @@ class Balance:
 
 def test_states_that_64_bits_cannot_tell_apart_are_refused() -> None:
     assert explore(rules_of(Balance())).broken == "some"
-    with pytest.raises(UsageError, match="cannot tell -1 from -2"):
+    with pytest.raises(UsageError, match="cannot distinguish -1 from -2"):
         explore(rules_of(Balance()), fingerprints=True)
 
 
@@ -138,7 +138,7 @@ def test_symmetry_keeps_one_of_all_states_that_differ_in_names() -> None:
 
 
 def test_symmetry_is_for_protocols_that_say_what_it_is() -> None:
-    with pytest.raises(UsageError, match="no method 'unnamed'"):
+    with pytest.raises(UsageError, match="needs a method 'unnamed'"):
         explore(rules_of(Balance()), symmetric=True)
 
 
@@ -170,7 +170,7 @@ class Still(Balance):
         return None
 
 
-@pytest.mark.parametrize(("protocol", "reason"), [(Silent(), "@invariant"), (Still(), "nothing can happen")])
+@pytest.mark.parametrize(("protocol", "reason"), [(Silent(), "@invariant"), (Still(), "no action is enabled")])
 def test_where_nothing_could_be_wrong_nothing_is_upheld(protocol: Any, reason: str) -> None:
     rules = rules_of(protocol)
     verdict = invariant_verdict(rules, explore(rules))
@@ -191,7 +191,7 @@ def test_an_action_that_was_never_possible_is_told() -> None:
     rules = rules_of(Shy({0: {"a": 0}}))
     verdict = invariant_verdict(rules, explore(rules))
     assert isinstance(verdict, Upheld)
-    assert verdict.notes == ("never was never possible",)
+    assert verdict.notes == ("never was never enabled",)
 
 
 def test_a_story_says_what_each_step_changed() -> None:
@@ -200,7 +200,7 @@ def test_a_story_says_what_each_step_changed() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.kind == "some"
     assert verdict.anomaly.story == (
-        "After 5 steps this is not true: some.",
+        "After 5 steps an invariant is violated: some.",
         *(line for step in range(5) for line in (f"   {step + 1}  take()", f"          {1 - step} → {-step}")),
     )
 
@@ -247,7 +247,7 @@ def test_a_state_may_be_any_record(kind: Any) -> None:
     assert list(changes(*explored.run.states[:2])) == ["left 1 → 0", "seen + 1"]
     assert format_value(explored.run.states[1]) == f"{kind.__name__}(left=0, seen={{1}})"
     assert to_itf(explored.run, about="")["states"][1]["seen"] == {"#set": [1]}
-    with pytest.raises(UsageError, match="cannot tell -1 from -2"):
+    with pytest.raises(UsageError, match="cannot distinguish -1 from -2"):
         explore(without_invariants(rules), fingerprints=True)
 
 
@@ -275,9 +275,9 @@ def test_the_run_is_the_same_in_every_process() -> None:
 @pytest.mark.parametrize(
     ("protocol", "problem"),
     [
-        (object(), "object is no protocol: it has no method 'initial'"),
+        (object(), "object is not a protocol: it needs a method 'initial'"),
         (type("Empty", (), {"initial": lambda _: 0})(), "Empty has no action"),
-        (Machine({0: {}}, outside=[0]), "the first state of Machine is beyond its bounds"),
+        (Machine({0: {}}, outside=[0]), "the initial state of Machine is outside its bounds"),
     ],
 )
 def test_what_is_no_protocol_is_refused(protocol: Any, problem: str) -> None:

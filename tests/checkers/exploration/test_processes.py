@@ -58,4 +58,4 @@ def test_the_share_of_a_process_that_dies_is_not_lost() -> None:
 def test_nobody_waits_for_a_process_when_the_time_is_up() -> None:
     first = os.getpid()
     explored = explore(asking(lambda _: os.getpid() == first or time.sleep(600)), jobs=2, timeout_s=0.5)
-    assert "too short" in explored.cut_short
+    assert "timed out" in explored.cut_short

@@ -125,11 +125,11 @@ def test_most_changes_of_a_trace_are_noticed() -> None:
 @pytest.mark.parametrize(
     ("unread", "reason"),
     [
-        ({"kind": "leads"}, "lines with an event"),
-        (line("7", "InitState", "Follower", (2, "0", 3, 3)), "event 1: A node restarts"),
+        ({"kind": "leads"}, "lines have an 'event' field"),
+        (line("7", "InitState", "Follower", (2, "0", 3, 3)), "event 1: Restarts are not supported"),
         (line("7", "SendAppendEntriesRequest", "Leader", (2, "7", 3, 3), **message("MsgSnap", "79")), "MsgSnap"),
         (line("7", "BecomeFollower", "PreCandidate", (0, "0", 0, 0)), "StatePreCandidate"),
-        (line("7", "ChangeConf", "Leader", (2, "7", 3, 3)), "does not say what changes"),
+        (line("7", "ChangeConf", "Leader", (2, "7", 3, 3)), "membership change is missing"),
         (line("7", "SendAppendEntriesRequest", "Leader", (2, "7", 3, 3)), "message is missing"),
         ({"event": {"nid": "7"}}, "event 1: .*name"),
         ({"event": 5}, "event 1: "),

@@ -119,7 +119,7 @@ def test_clocks_that_are_close_leave_fewer_orders() -> None:
     late, early = [{"did": "a", "at": 1, "time": 5.0}], [{"did": "b", "at": 2, "time": 4.0}]
     assert find_interleaving(walk, [late, early], window_s=2).places == (1, 1)
     assert find_interleaving(walk, [late, early], window_s=0.5).places == (0, 0)
-    with pytest.raises(UsageError, match="give the map a method time"):
+    with pytest.raises(UsageError, match="give the mapping a method time"):
         find_interleaving(Walks(walk.protocol), [late, early], window_s=2)
 
 
@@ -133,12 +133,10 @@ class Ladder(Walk):
 def test_too_many_steps_that_nobody_logged_leave_it_undecided() -> None:
     verdict = trace_verdict(validate(Walks(Ladder({}, set())), [{"did": "a", "at": 50}]))
     assert isinstance(verdict, Undecided)
-    assert verdict.reason.startswith("more than 12 steps that nobody logged")
+    assert verdict.reason.startswith("more than 12 consecutive unlogged steps")
 
 
-@pytest.mark.parametrize(
-    ("log", "reason"), [([], "no events"), ([{"did": "a"}], "shows nothing that the protocol speaks of")]
-)
+@pytest.mark.parametrize(("log", "reason"), [([], "no events"), ([{"did": "a"}], "no field of the log was compared")])
 def test_a_log_that_could_not_be_wrong_proves_nothing(log: list[dict[str, Any]], reason: str) -> None:
     verdict = trace_verdict(validate(Walks(Walk({0: {"a": 0}}, set())), log))
     assert isinstance(verdict, Undecided)
@@ -179,13 +177,13 @@ class Letters:
     ("event", "problem"),
     [
         ({"letter": 2, "there": 3}, "after take(2) there would be 2, not 3"),
-        ({"letter": 1, "there": 2}, "take(1) is not possible: if number in state.messages:"),
+        ({"letter": 1, "there": 2}, "take(1) is not enabled: if number in state.messages:"),
     ],
 )
 def test_a_rejected_event_is_told_with_what_stands_against_it(event: dict[str, Any], problem: str) -> None:
     verdict = trace_verdict(validate(Letters(), [{"letter": 1, "there": 1}, event]))
     assert isinstance(verdict, Refuted)
-    assert verdict.anomaly.story[0] == "Event 2 is no step that the protocol has here:"
+    assert verdict.anomaly.story[0] == "Event 2 matches no enabled step of the protocol:"
     assert verdict.anomaly.story[-1].strip() == problem
 
 
