@@ -278,7 +278,10 @@ def test_a_name_that_several_clients_give_is_that_of_a_lock() -> None:
     assert (found.name, [operation.key for operation in found.history.operations]) == ("mutex", ["a", "b", "a", "a"])
     assert "may name a lock, or its holder" in about("0 acquire a -> null; 1 acquire b -> null").problem
     assert "whether process 0: acquire() -> 0.5 succeeded" in about("0 acquire -> 0.5").problem
-    assert "did process 1: acquire() -> null work?" in about("0 acquire -> OK; 1 acquire -> null").problem
+    assert (
+        "process 1: acquire() -> null has no result, unlike others"
+        in about("0 acquire -> OK; 1 acquire -> null").problem
+    )
 
 
 def test_a_part_of_a_history_of_locks_is_taken_for_the_same_lock() -> None:
