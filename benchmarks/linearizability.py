@@ -19,8 +19,9 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.linearizability.engine import Pure, engine_for
-from upheld.checkers.linearizability.prepare import NEVER, Prepared, Shard, prepare
+from upheld.checkers.linearizability.prepare import Prepared, prepare
+from upheld.checkers.linearizability.search.backend import PythonBackend, select_backend
+from upheld.checkers.linearizability.subhistory import NEVER, Subhistory
 from upheld.checkers.linearizability.transitions import Transitions
 from upheld.checkers.verdict import Upheld
 from upheld.histories.event import MISSING, Kind, Missing
@@ -78,11 +79,11 @@ def answered(state: Any, action: str, argument: Any) -> tuple[Any, Any]:
     return (argument[1], True) if state == argument[0] else (state, False)
 
 
-def yardstick(shard: Shard, step: Callable[[int, int], Sequence[int]]) -> bool:
+def yardstick(subhistory: Subhistory, step: Callable[[int, int], Sequence[int]]) -> bool:
     """Wing and Gong's search as Lowe's memory prunes it: a list of calls and returns, lifted out and put back."""
-    ended, form = shard.ended.tolist(), shard.form.tolist()
+    ended, signature = subhistory.ended.tolist(), subhistory.signature.tolist()
     events = sorted(
-        [(began, True, at) for at, began in enumerate(shard.began.tolist())]
+        [(began, True, at) for at, began in enumerate(subhistory.began.tolist())]
         + [(end, False, at) for at, end in enumerate(ended)]
     )
     after = [*range(1, len(events) + 1), 0]
@@ -95,7 +96,7 @@ def yardstick(shard: Shard, step: Callable[[int, int], Sequence[int]]) -> bool:
     row = after[head]
     while done < needed:
         _, is_call, at = events[row]
-        reached = step(state, form[at]) if is_call else ()
+        reached = step(state, signature[at]) if is_call else ()
         if reached and (linearized | 1 << at, reached[0]) not in seen:
             linearized |= 1 << at
             seen.add((linearized, reached[0]))
@@ -132,13 +133,15 @@ def seconds(work: Callable[[], object]) -> float:
 
 def columns(case: Prepared, history: History) -> dict[str, Callable[[], object] | None]:
     """What is measured; None where it would take too long."""
-    operations = len(case.shards[0])
+    operations = len(case.subhistories[0])
     return {
-        "search": lambda: engine_for(case, None).search(case.shards),
+        "search": lambda: select_backend(case, None).search(case.subhistories),
         "check": lambda: upheld(history),
-        "twin": (lambda: Pure(case.forms).search(case.shards)) if operations <= TWIN_MAX else None,
+        "twin": (lambda: PythonBackend(case.signatures).search(case.subhistories)) if operations <= TWIN_MAX else None,
         "yardstick": (
-            (lambda: yardstick(case.shards[0], Transitions(case.forms))) if operations <= YARDSTICK_MAX else None
+            (lambda: yardstick(case.subhistories[0], Transitions(case.signatures)))
+            if operations <= YARDSTICK_MAX
+            else None
         ),
     }
 

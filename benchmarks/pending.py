@@ -18,8 +18,8 @@ from typing import Any, Final
 from direct import measured
 from honest import Subject, honest
 
-from upheld.checkers.linearizability.engine import engine_for
 from upheld.checkers.linearizability.prepare import prepare
+from upheld.checkers.linearizability.search.backend import select_backend
 from upheld.histories.event import MISSING
 from upheld.specs.objects import CasRegister
 
@@ -66,7 +66,7 @@ def configurations(values: int, pending: int) -> str:
     for operations in range(OPERATIONS, OPERATIONS + HISTORIES):
         subject = register(values)
         case = prepare(honest(subject, operations, CLIENTS, pending), subject.model)
-        (found,) = engine_for(case, None).search(case.shards, steps_max=STEPS_MAX)
+        (found,) = select_backend(case, None).search(case.subhistories, steps_max=STEPS_MAX)
         assert found.order is None
         steps.append(found.steps)
     return f"{median(steps):,}"

@@ -1,1 +1,1 @@
-"""Checkers: each decides one question about a history or a trace."""
+"""Checkers of histories and traces. Each decides one property and returns a verdict."""

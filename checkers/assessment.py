@@ -1,4 +1,4 @@
-"""What is asked about a history, and what was found."""
+"""The input (`Question`) and the output (`Assessment`) of `assess`."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
 
 @dataclass(frozen=True, kw_only=True)
 class Question:
-    """What is asked about a history.
+    """The options for checking a history.
 
     Attributes:
-        model: what the history is about, or the name of a shipped model; None for what it tells by itself.
-        consistency: ids or families of consistency models, joined by commas; None for whether it is right: linearizable,
-            or what the checker for such a workload says.
-        steps_max: the budget of a search; None for the checker's own.
-        memory_max: the bytes that a search for a linearization may take; None for its own limit.
-        condition: a variant of linearizability to ask for in its place: `strict`, `durable`, `local` or `set`.
-        engine: of the search, `native` or `pure`; None for whichever serves.
-        timeout_s: a limit in wall time; None for none.
-        assumed_initial: whether the initial value was given by the one who asks, and not by the file.
-        outside: what values may be that nobody wrote; see `checkers.reads_from`.
-        frontier: whether what follows for all consistency models is asked, too.
+        model: A model, the name of a built-in model, or None to infer it from the history.
+        consistency: Comma-separated ids or families of consistency models. If None, check linearizability, or use the
+            checker of the inferred workload.
+        steps_max: The step limit of a search, or None for the checker's default.
+        memory_max: The memory limit of the linearizability search in bytes, or None for the default.
+        condition: A variant of linearizability to check instead: `strict`, `durable`, `local` or `set`.
+        engine: The backend, `native` (Rust core) or `pure` (Python fallback), or None for the active one.
+        timeout_s: The wall-clock limit in seconds, or None for no limit.
+        assumed_initial: Whether the initial value came from the user and not from the file.
+        outside: What may explain values that no recorded operation wrote. See `checkers.reads_from`.
+        frontier: Whether to also find the weakest violated and the strongest satisfied consistency models.
     """
 
     model: Model[Any] | str | None = None
@@ -50,28 +50,28 @@ class Question:
         if self.condition is not None and self.condition not in CONDITIONS:
             raise no_such("condition", self.condition, CONDITIONS)
         if self.condition is not None and self.consistency is not None:
-            raise UsageError("--condition is about linearizability; ask for --consistency in a command of its own")
+            raise UsageError("--condition applies only to linearizability; check --consistency in a separate command")
         if isinstance(self.model, str):
             model_named(self.model)
 
     @property
     def ids(self) -> tuple[str, ...]:
-        """The consistency models that are asked about, each once."""
+        """The ids of the requested consistency models, without duplicates."""
         names = (LINEARIZABLE if self.consistency is None else self.consistency).split(",")
         return tuple(dict.fromkeys(model for name in names for model in family(name.strip())))
 
 
 @dataclass(kw_only=True)
 class Assessment:
-    """What was found about one history.
+    """The result of checking one history.
 
     Attributes:
-        question: what was asked.
-        about: what the history is about, and its events as the checkers want them.
-        models: the verdicts on consistency models.
-        own: the verdict of the checker for such a workload, where it was asked.
-        contradiction: what two checkers say that cannot both be; "" where all agree.
-        interrupted: whether somebody stopped it after all that was asked about had been decided.
+        question: The options of the check.
+        about: The inferred model and the normalized history.
+        models: The verdicts on consistency models.
+        own: The verdict of the workload's checker or of a linearizability variant, if one decided the question.
+        contradiction: A description of two verdicts that contradict each other, or "" if all agree.
+        interrupted: Whether the user interrupted the check after all requested models were decided.
     """
 
     question: Question
@@ -83,7 +83,7 @@ class Assessment:
 
     @property
     def answers(self) -> list[ModelVerdict]:
-        """One for each model that was asked about; that of the checker for such a workload stands for itself."""
+        """The verdict on each requested model with its source, or only `own` if that is set."""
         if self.contradiction:
             return [ModelVerdict(self._contradicted(name), "") for name in self.question.ids]
         if self.own is not None:
@@ -92,40 +92,42 @@ class Assessment:
 
     @property
     def verdicts(self) -> list[Verdict]:
-        """The verdict on each model that was asked about."""
-        return [answer.verdict for answer in self.answers]
+        """The verdict on each requested model."""
+        return [each.verdict for each in self.answers]
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on all that was asked: of several the first that is refuted, or else open, or else the last."""
-        grave = [verdict for kind in (Refuted, Undecided) for verdict in self.verdicts if isinstance(verdict, kind)]
-        return (grave or self.verdicts[-1:])[0]
+        """The overall verdict: the first refuted one, else the first undecided one, else the last."""
+        failures = [verdict for kind in (Refuted, Undecided) for verdict in self.verdicts if isinstance(verdict, kind)]
+        return (failures or self.verdicts[-1:])[0]
 
     @property
     def tells_frontier(self) -> bool:
-        """Whether what follows for other consistency models belongs to the answer."""
+        """Whether the output includes the weakest violated and the strongest satisfied models."""
         return self.question.frontier and self.own is None and not self.contradiction
 
     def told(self) -> dict[str, Any]:
-        """The answer as JSON."""
-        verdicts = [{**describe(answer.verdict), "implied_by": answer.implied_by} for answer in self.answers]
+        """Return the assessment as a JSON object."""
+        verdicts = [{**describe(each.verdict), "implied_by": each.implied_by} for each in self.answers]
         return {"verdicts": verdicts, "frontier": self._frontier() if self.tells_frontier else None}
 
     def _frontier(self) -> dict[str, Any]:
-        """The frontier as JSON, with the notes on its verdicts that no verdict of the answer has, too."""
+        """Return the frontier as JSON, with those of its notes that the requested verdicts do not already have."""
         found, decided = self.models.frontier(), self.models.found
-        beyond = [decided[name] for name in (*found.refuted, *found.upheld) if name not in self.question.ids]
-        notes = dict.fromkeys(note for verdict in beyond for note in verdict.notes)
-        told = {note for verdict in self.verdicts for note in verdict.notes}
+        others = [decided[name] for name in (*found.refuted, *found.upheld) if name not in self.question.ids]
+        notes = dict.fromkeys(note for verdict in others for note in verdict.notes)
+        reported = {note for verdict in self.verdicts for note in verdict.notes}
         return {
             "refuted": list(found.refuted),
             "upheld": list(found.upheld),
             "bounds": self.models.bounds(),
             "undecided": self.models.undecided(),
-            "notes": [note for note in notes if note not in told],
+            "notes": [note for note in notes if note not in reported],
         }
 
     def _contradicted(self, name: str) -> Verdict:
         where = f" {self.models.history.path}" if self.models.history.path else ""
-        told = f"two checkers contradict each other: {self.contradiction}. Please report this, with the history{where}"
-        return undecided_on(self.models.history, told, checker="consistency", consistency=name)
+        reason = (
+            f"two checkers contradict each other: {self.contradiction}. Please report this, with the history{where}"
+        )
+        return undecided_on(self.models.history, reason, checker="consistency", consistency=name)

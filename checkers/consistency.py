@@ -1,7 +1,7 @@
-"""What a history says about all consistency models at once: the weakest that it refutes, the strongest that it upholds.
+"""Checking a history against many consistency models, to find the weakest it violates and the strongest it satisfies.
 
-Each model is decided by the checker that the lattice names. What none decides may follow from what others did: who refutes
-a model refutes every stronger one, who upholds it upholds every weaker one.
+Each model is decided by the checker that the lattice names for it, or by implication: a history that violates a model
+violates every stronger one, and a history that satisfies a model satisfies every weaker one.
 """
 
 from __future__ import annotations
@@ -21,15 +21,17 @@ from .linearizability import Linearizable
 from .reads_from.traced import READS, WRITES, Outside
 from .verdict import Undecided, Upheld, Verdict, is_vacuous, undecided_on
 
+__all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "ConsistencyCheck", "ModelVerdict", "actions_of"]
+
 LINEARIZABLE: Final = "linearizable"
 READS_AND_WRITES: Final = READS | WRITES | {"cas", "delete", "txn"}
 BOUNDS: Final = ("k", "t_ns", "delta_ns")
-"""The evidence that says which bound an upheld model was found to keep: such a model always holds with some bound."""
+"""The evidence keys that hold the measured bound of an upheld model. Such a model always holds for some bound."""
 UPDATES: Final = frozenset({"add", "broadcast"})
 
 
 class ModelVerdict(NamedTuple):
-    """The verdict on one model, and the model from whose verdict it follows; "" when its own checker decided it."""
+    """The verdict on one consistency model, and the model that implies it ("" if its own checker decided it)."""
 
     verdict: Verdict
     implied_by: str
@@ -37,15 +39,15 @@ class ModelVerdict(NamedTuple):
 
 @dataclass(kw_only=True)
 class ConsistencyCheck:
-    """One history, held against many consistency models.
+    """A check of one history against many consistency models.
 
     Attributes:
-        history: what is checked.
-        outside: what values may be that nobody wrote; see `reads_from`.
-        linearizable: decides linearizability, which takes a model of the object; None for one that the history tells.
-        problem: why nobody can tell what is read and written here, if so; what replicas come to does not hang on it.
-        steps_max: the budget of the search for a sequential order; None for its own.
-        found: the verdicts of checkers, by model, as far as they were asked; what was found before an interruption stays.
+        history: The history to check.
+        outside: What may explain values that no recorded operation wrote. See `reads_from`.
+        linearizable: The function that decides linearizability, or None to use the model inferred from the history.
+        problem: Why the operations cannot be interpreted as reads and writes, or "". Convergence is checked regardless.
+        steps_max: The step limit of the search for a sequential order, or None for the default.
+        found: The checkers' verdicts so far, by model id. They survive an interruption.
     """
 
     history: History
@@ -56,16 +58,16 @@ class ConsistencyCheck:
     found: dict[str, Verdict] = field(default_factory=dict)
 
     def ask(self, ids: Iterable[str]) -> None:
-        """Decide these models by their own checkers alone; the errors are those of `decide`."""
+        """Run the checkers of these models, and no others. Raises the same errors as `decide`."""
         for checker, names in _by_checker(ids):
             self._run(checker, [name for name in names if name not in self.found])
 
     def decide(self, ids: Iterable[str]) -> None:
-        """Decide these models, each by its own checker; what they leave open, by what follows from others.
+        """Run the checkers of these models, then those of related models that may imply a missing verdict.
 
         Raises:
-            UsageError: linearizability was asked for, and no model of the object can be told.
-            MalformedHistory: it is no history.
+            UsageError: Linearizability was requested, but no object model can be inferred.
+            MalformedHistory: The history is invalid.
         """
         asked = list(ids)
         self.ask(asked)
@@ -75,10 +77,10 @@ class ConsistencyCheck:
             self._try_linearizable()
 
     def decide_all(self) -> None:
-        """Decide whatever applies to a history of such actions, and does not follow from what is decided already.
+        """Decide every applicable model whose verdict is not already implied.
 
         Raises:
-            MalformedHistory: it is no history.
+            MalformedHistory: The history is invalid.
         """
         if LINEARIZABLE not in self.found and LINEARIZABLE not in self.conclusions():
             self._try_linearizable()
@@ -87,7 +89,7 @@ class ConsistencyCheck:
             self._run(checker, [name for name in ids if name not in known and name not in self.found])
 
     def applicable(self) -> list[str]:
-        """The models with a checker that such actions say something about."""
+        """Return the models that have a checker and apply to the history's actions."""
         actions = actions_of(self.history)
 
         def applies(name: str) -> bool:
@@ -103,32 +105,34 @@ class ConsistencyCheck:
         return [name for name, model in MODELS.items() if model.checker and applies(name)]
 
     def verdict_on(self, name: str) -> ModelVerdict:
-        """What is known about a model, from its own checker or another."""
-        own, told = self.found.get(name), self.conclusions().get(name)
-        if told is not None and told.because != name:
-            implied = replace(self.found[told.because], consistency=name, method=f"implication from {told.because}")
-            return ModelVerdict(implied, told.because)
+        """Return the verdict on a model, from its own checker or by implication."""
+        own, conclusion = self.found.get(name), self.conclusions().get(name)
+        if conclusion is not None and conclusion.because != name:
+            implied = replace(
+                self.found[conclusion.because], consistency=name, method=f"implication from {conclusion.because}"
+            )
+            return ModelVerdict(implied, conclusion.because)
         if own is None:
-            why = "its checker was not asked" if MODELS[name].checker else "no checker decides it yet"
-            reason = f"{why}, and nothing follows from what is decided"
+            why = "its checker was not run" if MODELS[name].checker else "it has no checker yet"
+            reason = f"{why}, and no other verdict implies it"
             own = undecided_on(self.history, reason, checker="consistency")
         return ModelVerdict(replace(own, consistency=name), "")
 
     def conclusions(self) -> dict[str, Conclusion]:
-        """What the verdicts say about all models.
+        """Return the conclusion about each model that the verdicts so far imply.
 
         Raises:
-            Contradiction: two of the checkers contradict each other.
+            Contradiction: Two checkers contradict each other.
         """
         decided = [name for name in MODELS if name in self.found and not isinstance(self.found[name], Undecided)]
         return spread({name: "upheld" if isinstance(self.found[name], Upheld) else "refuted" for name in decided})
 
     def frontier(self) -> Frontier:
-        """The weakest models that are refuted, and the strongest that are upheld."""
+        """Return the weakest refuted and the strongest upheld models."""
         return frontier(self.conclusions())
 
     def bounds(self) -> dict[str, dict[str, Any]]:
-        """What bounds the strongest upheld models were found to keep, as far as they have any."""
+        """Return the measured bounds of those strongest upheld models that have any."""
         found = {
             name: {bound: value for bound, value in self.found[name].evidence.items() if bound in BOUNDS}
             for name in self.frontier().upheld
@@ -136,7 +140,7 @@ class ConsistencyCheck:
         return {name: bounds for name, bounds in found.items() if bounds}
 
     def undecided(self) -> dict[str, str]:
-        """The models whose checkers were asked and about which nothing is known, with the reasons."""
+        """Return the reason for each model that was checked and is still undecided."""
         known = self.conclusions()
         return {
             name: verdict.reason
@@ -144,16 +148,16 @@ class ConsistencyCheck:
             if isinstance(verdict := self.found.get(name), Undecided) and name not in known
         }
 
-    # --- whom to ask
+    # --- choosing checkers
 
     def _related(self, ids: Sequence[str]) -> set[str]:
-        """The models from which one of these may follow that is not decided."""
+        """Return the models that could imply a verdict on an undecided model in `ids`."""
         known = self.conclusions()
         open_ids = [name for name in ids if name not in known and not self._holds_by_itself(name)]
         return {other for name in open_ids for other in weaker(name) | stronger(name)}
 
     def _holds_by_itself(self, name: str) -> bool:
-        """Whether the history is linearizable whatever was answered: then it keeps every model, and no checker can tell more."""
+        """Return whether the history is vacuously linearizable, so that no other checker can add anything."""
         return name == LINEARIZABLE and name in self.found and is_vacuous(self.found[name])
 
     def _run(self, checker: str, ids: Sequence[str]) -> None:
@@ -167,7 +171,7 @@ class ConsistencyCheck:
             self.found.update(module.decide(self.history, ids, outside=self.outside, **budget))
 
     def _try_linearizable(self) -> None:
-        """Decide linearizability where a model of the object can be told; nobody asked for it by name."""
+        """Decide linearizability if a model can be inferred. The user did not request it, so failing is no error."""
         try:
             self.ask([LINEARIZABLE])
         except UsageError as error:
@@ -175,13 +179,13 @@ class ConsistencyCheck:
 
 
 def actions_of(history: History) -> frozenset[str]:
-    """What clients did, each action once."""
+    """Return the distinct actions of the clients."""
     columns = history.columns
     return frozenset(columns.actions[action] for action in occurring(columns.action[history.pairing.invocation]))
 
 
 def _by_checker(ids: Iterable[str]) -> list[tuple[str, list[str]]]:
-    """The models by the checker that decides them; checkers in the order of their first model."""
+    """Group model ids by checker, in order of first appearance."""
     wanted = list(ids)
     order = {checker: place for place, checker in enumerate(dict.fromkeys(MODELS[name].checker for name in wanted))}
     grouped = groupby(

@@ -1,7 +1,7 @@
-"""What a counter-example needs beside it, so that whoever checks its operations alone finds them refuted, too.
+"""Adding context to a counterexample, so that it is also refuted when it is checked by itself.
 
-A part of a history may be taken for something else than the whole: of a set of writes, one read that shows a single value looks
-like a register's. Then the operations that tell what the whole is about belong to the counter-example.
+Model inference may interpret a part of a history differently from the whole. For example, a read of a set with one
+value looks like a read of a register. The operations that resolve the ambiguity then belong to the counterexample.
 """
 
 from __future__ import annotations
@@ -20,22 +20,22 @@ from .minimal import minimal_history
 from .verdict import Anomaly, Refuted, Verdict
 
 CONTEXT_MAX: Final = 1024
-"""A counter-example gets no more operations than this for its context."""
+"""Maximum number of context operations to add to a counterexample."""
 
-REDUCED_MAX: Final = 64
-"""A context of more operations is not made smaller: that takes time in their square."""
+SHRINK_CONTEXT_MAX: Final = 64
+"""Maximum size of a context that is shrunk. Shrinking takes quadratic time."""
 
 Ask: TypeAlias = "Callable[[History], Verdict]"
 
 
 def proven_by_itself(history: History, verdict: Refuted, ask: Ask, *, by_any_kind: bool = False) -> Refuted:
-    """The verdict, with a counter-example that is refuted for the same reason when it is checked alone.
+    """Return `verdict` with a counterexample that is refuted for the same reason when it is checked alone.
 
     Args:
-        history: as it was recorded.
-        verdict: on all of it.
-        ask: what is said of a part of it, asked in the same way.
-        by_any_kind: whether an anomaly of another kind proves the same: a stale read is not linearizable, either.
+        history: The history as it was recorded.
+        verdict: The verdict on the whole history.
+        ask: Checks a part of the history with the same options.
+        by_any_kind: Whether an anomaly of another kind counts, as a stale read does for linearizability.
     """
     anomaly = verdict.anomaly
     if anomaly.history is None:
@@ -45,50 +45,50 @@ def proven_by_itself(history: History, verdict: Refuted, ask: Ask, *, by_any_kin
         return len(part) == len(history) or _shows(ask, part, None if by_any_kind else anomaly.kind)
 
     phases = history.of(PHASES)
-    least, told = _part(history, phases, anomaly.history.operations), _part(history, phases, anomaly.operations)
-    if proves(told) and (len(told) == len(least) or proves(least)):
-        return replace(verdict, anomaly=replace(anomaly, history=least))
-    context = _context(history, told, proves)
-    part = _part(history, least, (*told.operations, *context))
-    return replace(verdict, anomaly=_within(anomaly, context, part)) if proves(part) else verdict
+    minimal, shown = _part(history, phases, anomaly.history.operations), _part(history, phases, anomaly.operations)
+    if proves(shown) and (len(shown) == len(minimal) or proves(minimal)):
+        return replace(verdict, anomaly=replace(anomaly, history=minimal))
+    context = _context(history, shown, proves)
+    part = _part(history, minimal, (*shown.operations, *context))
+    return replace(verdict, anomaly=_with_context(anomaly, context, part)) if proves(part) else verdict
 
 
 def _shows(ask: Ask, part: History, kind: str | None) -> bool:
-    """Whether a part is refuted, by this kind of anomaly and not for the lack of what was left out."""
+    """Return whether `part` is refuted by an anomaly of this kind, and not merely because operations are missing."""
     try:
         verdict = ask(part)
-    except (UpheldError, Contradiction):  # it is taken for something that it is not
+    except (UpheldError, Contradiction):  # inference chose the wrong model for the part
         return False
     return isinstance(verdict, Refuted) and kind in {None, verdict.anomaly.kind}
 
 
 def _part(history: History, part: History, operations: Iterable[Operation] = ()) -> History:
-    """The events of a part and of some operations, as they were recorded."""
+    """Return the recorded events of `part` and of `operations`."""
     wanted = {index for each in operations for index in (each.invocation, each.completion) if index is not None}
     rows = np.isin(history.columns.index, [*part.columns.index.tolist(), *wanted])
     return history.at_rows(np.flatnonzero(rows).tolist())
 
 
-def _context(history: History, told: History, proves: Callable[[History], bool]) -> Sequence[Operation]:
-    """As few other operations as it takes, if it takes no more than CONTEXT_MAX."""
-    if proves(told):
+def _context(history: History, shown: History, proves: Callable[[History], bool]) -> Sequence[Operation]:
+    """Return a minimal set of further operations that makes the counterexample stand alone, up to CONTEXT_MAX."""
+    if proves(shown):
         return ()
-    others, size = _by_use(history.without(told.operations).operations), 1
-    while size < min(len(others), CONTEXT_MAX) and not proves(_part(history, told, others[:size])):
+    others, size = _examples_first(history.without(shown.operations).operations), 1
+    while size < min(len(others), CONTEXT_MAX) and not proves(_part(history, shown, others[:size])):
         size *= 2
     context = others[:size]
-    if len(context) > REDUCED_MAX:
+    if len(context) > SHRINK_CONTEXT_MAX:
         return context
-    core = {operation.invocation for operation in told.operations}
+    core = {operation.invocation for operation in shown.operations}
     enough = minimal_history(
-        _part(history, told, context),
+        _part(history, shown, context),
         lambda part: core <= {operation.invocation for operation in part.operations} and proves(part),
     )
     return [operation for operation in enough.operations if operation.invocation not in core]
 
 
-def _by_use(operations: Sequence[Operation]) -> list[Operation]:
-    """One of each form first, since the form tells what is meant; then all others."""
+def _examples_first(operations: Sequence[Operation]) -> list[Operation]:
+    """Sort one operation of each shape to the front, because inference depends on the shapes."""
     first: dict[Any, Operation] = {}
     for each in operations:
         first.setdefault((each.action, each.outcome, type(each.argument), type(each.result)), each)
@@ -96,14 +96,13 @@ def _by_use(operations: Sequence[Operation]) -> list[Operation]:
     return [*first.values(), *(each for each in operations if each.invocation not in examples)]
 
 
-def _within(anomaly: Anomaly, context: Sequence[Operation], part: History) -> Anomaly:
-    """The anomaly with its context, and the part of the history that holds both."""
+def _with_context(anomaly: Anomaly, context: Sequence[Operation], part: History) -> Anomaly:
     if not context:
         return replace(anomaly, history=part)
     from .invariants.invariant import QUOTED_MAX, quote  # noqa: PLC0415  # slow to import, and most histories need none
 
     quoted = [f"  {quote(operation)}" for operation in context[:QUOTED_MAX]]
     more = [f"  and {len(context) - QUOTED_MAX} more"] if len(context) > QUOTED_MAX else []
-    story = (*anomaly.story, "What these operations mean is known from others:", *quoted, *more)
+    explanation = (*anomaly.explanation, "Other operations that determine what these mean:", *quoted, *more)
     operations = sorted((*anomaly.operations, *context), key=lambda operation: operation.invocation)
-    return replace(anomaly, story=story, operations=tuple(operations), history=part)
+    return replace(anomaly, explanation=explanation, operations=tuple(operations), history=part)

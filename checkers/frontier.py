@@ -1,4 +1,4 @@
-"""Old names of the classes that decide consistency models, for programs that import them; ours are in `consistency`."""
+"""Aliases for programs written against earlier releases. The current names are in `consistency`."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ __all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "Hearing", "
 
 
 class Hearing(ConsistencyCheck):
-    """A `ConsistencyCheck` whose methods go by their old names, too."""
+    """A `ConsistencyCheck` that also has the old method names."""
 
     def hear(self, ids: Iterable[str]) -> None:
-        """`decide`."""
+        """Alias of `decide`."""
         self.decide(ids)
 
     def hear_all(self) -> None:
-        """`decide_all`."""
+        """Alias of `decide_all`."""
         self.decide_all()
 
     def ruling(self, name: str) -> Ruling:
-        """`verdict_on`."""
+        """Alias of `verdict_on`."""
         return self.verdict_on(name)

@@ -1,4 +1,4 @@
-"""Directed graphs of Python values: their order, and the graph that an anomaly carries."""
+"""Directed graphs of Python values: topological sorting, and the dependency graph of an anomaly."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ V = TypeVar("V", bound=Hashable)
 
 
 class Edge(NamedTuple):
-    """One vertex of an anomaly before another; why in a word, where there is one, and in a sentence."""
+    """A dependency between two vertices of an anomaly, with its kind (a word, or "") and its reason (a sentence)."""
 
     before: Hashable
     after: Hashable
@@ -22,18 +22,18 @@ class Edge(NamedTuple):
 
 
 def anomaly_graph(edges: Iterable[Edge]) -> nx.MultiDiGraph[Any]:
-    """What `Anomaly.graph` holds."""
-    import networkx as nx  # noqa: PLC0415  # heavy, and only those need it who ask for the graph
+    """Return the networkx graph for `Anomaly.graph`."""
+    import networkx as nx  # noqa: PLC0415  # slow to import, and rarely needed
 
     graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
     for before, after, kind, reason in edges:
-        told: dict[str, Any] = {"kind": kind} if kind else {}
-        graph.add_edge(before, after, **told, reason=reason)
+        attributes: dict[str, Any] = {"kind": kind} if kind else {}
+        graph.add_edge(before, after, **attributes, reason=reason)
     return graph
 
 
 def as_listed(edges: Collection[Edge]) -> list[Edge]:
-    """The edges as that graph lists them: by where they begin, then by where they end, each as it was first met."""
+    """Return the edges in networkx's iteration order: by source, then by target, each in order of first appearance."""
     between: dict[Hashable, dict[Hashable, list[Edge]]] = {vertex: {} for edge in edges for vertex in edge[:2]}
     for edge in edges:
         between[edge.before].setdefault(edge.after, []).append(edge)
@@ -41,14 +41,14 @@ def as_listed(edges: Collection[Edge]) -> list[Edge]:
 
 
 def topological(after: Mapping[V, Collection[V]]) -> tuple[list[V], list[V]]:
-    """The vertices along the edges (Kahn 1962), and those that have no such place, since they are on a cycle or behind one."""
-    waits = dict.fromkeys(after, 0)
+    """Return the vertices in topological order (Kahn 1962), and those left over because they are on or after a cycle."""
+    in_degree = dict.fromkeys(after, 0)
     for vertex in chain.from_iterable(after.values()):
-        waits[vertex] = waits.get(vertex, 0) + 1
-    order = [vertex for vertex, count in waits.items() if not count]
+        in_degree[vertex] = in_degree.get(vertex, 0) + 1
+    order = [vertex for vertex, count in in_degree.items() if not count]
     for vertex in order:
         for later in after.get(vertex, ()):
-            waits[later] -= 1
-            if not waits[later]:
+            in_degree[later] -= 1
+            if not in_degree[later]:
                 order.append(later)
-    return order, [vertex for vertex, count in waits.items() if count]
+    return order, [vertex for vertex, count in in_degree.items() if count]

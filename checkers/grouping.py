@@ -1,4 +1,4 @@
-"""Things by what they have in common."""
+"""Helpers for grouping operations by key, session or element."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ K = TypeVar("K", bound=Hashable)
 
 
 def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
-    """Groups, and what is in each, keep the order in which they came."""
+    """Group items by `key`. Groups and their items keep their input order."""
     found: dict[K, list[T]] = {}
     for item in items:
         found.setdefault(key(item), []).append(item)
@@ -21,15 +21,15 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
 
 
 def by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
-    """The operations on each key, by its identity."""
+    """Group operations by the identity of their key."""
     return grouped(operations, lambda operation: identity(operation.key))
 
 
 def by_session(operations: Iterable[Operation]) -> Iterable[list[Operation]]:
-    """The operations of each session."""
+    """Group operations by session."""
     return grouped(operations, lambda operation: identity(operation.session)).values()
 
 
 def element_of(update: Operation) -> tuple[Hashable, Hashable]:
-    """What an operation writes, adds or removes: the identities of its key and its argument."""
+    """Return the identities of an update's key and argument, which together name the element it affects."""
     return identity(update.key), identity(update.argument)

@@ -1,4 +1,4 @@
-"""What Maelstrom's workloads promise, put together from the checkers that decide it."""
+"""Checkers for Maelstrom's workloads, composed from the general checkers."""
 
 from __future__ import annotations
 
@@ -28,23 +28,23 @@ ELLE: Final = {
     "monotonic-atomic-view": "isolation.read-committed.monotonic",
     "causal-cerone": "isolation.causal",
 }
-"""Elle's names of consistency models, where ours is not the same after `isolation.`."""
+"""Maps Elle's names of consistency models to our ids, for those that differ by more than the prefix `isolation.`."""
 
 
 def consistency_ids(names: str) -> str:
-    """Our ids of the models that are named, by Elle's names or ours; both are joined by commas.
+    """Convert comma-separated model names, either Elle's or ours, to comma-separated ids.
 
     Raises:
-        UsageError: there is no such model.
+        UsageError: A model does not exist.
     """
     ours = {name.removeprefix("isolation."): name for name in MODELS if name != "isolation.causal"} | ELLE
     return ",".join(each for name in map(str.strip, names.split(",")) for each in family(ours.get(name, name)))
 
 
 def consistent(model: str | None, default: str | None, history: History, consistency: str | None) -> Verdict:
-    """Whether the history of such an object keeps the consistency models that are asked for.
+    """Check a history of `model` against the models in `consistency`, or in `default` if that is None.
 
-    Transactions are strictly serializable when they are linearizable as operations on one object.
+    Transactions are strictly serializable if they are linearizable as operations on a single object.
     """
     asked = consistency or default
     if asked and model:
@@ -53,11 +53,11 @@ def consistent(model: str | None, default: str | None, history: History, consist
 
 
 def spread(add: str, history: History) -> Verdict:
-    """Whether every element has reached every node in the end. After the final reads nothing is merely late."""
+    """Check that every added element eventually reached every node. An element missing from the final reads is lost."""
     quiescence = Quiescence(history)
     adds, reads = ([each for each in history.operations if each.action == action] for action in (add, "read"))
-    if doubt := quiescence.restless(adds) or quiescence.unread(reads, adds):
-        return undecided_on(history, doubt, checker=SetFull.name)
+    if reason := quiescence.restless(adds) or quiescence.unread(reads, adds):
+        return undecided_on(history, reason, checker=SetFull.name)
     verdict = SetFull(adds=(add,)).check(history)
     if isinstance(verdict, Undecided) and isinstance(last := Set(adds=(add,)).check(history), Refuted):
         return last
@@ -67,36 +67,41 @@ def spread(add: str, history: History) -> Verdict:
 
 
 def misbehaviour(evidence: Evidence) -> Refuted | None:
-    """The first time that a program ended by itself, or broke the protocol."""
+    """Return a refutation for the first time that a program exited by itself or violated the protocol, if any."""
     for note in evidence.trace.of_kind("misbehaved"):
         how, what = map(str, note.facts)
         return Refuted(Anomaly(how, (what,), facts=(note,)), checker="protocol")
     return None
 
 
-def _sort(operation: Operation) -> str:
-    """Its action; that transactions can read says nothing of those that write."""
+def _category(operation: Operation) -> str:
+    """Return the action. Writing transactions count separately, because successful reads say nothing about them."""
     steps = operation.argument if operation.action == "txn" and isinstance(operation.argument, tuple) else ()
     return "txn that writes" if any(isinstance(step, tuple) and step[0] != "r" for step in steps) else operation.action
 
 
 def with_availability(verdict: Verdict, history: History, share: float) -> Verdict:
-    """The verdict, if this share of the operations that ended were ok; nothing is upheld of an action that never was."""
+    """Return `verdict`, or a refutation if less than `share` of the completed operations were ok.
+
+    An upheld verdict becomes undecided if some action never succeeded.
+    """
     if isinstance(verdict, Refuted):
         return verdict
     ended = [each for each in history.operations if each.completion is not None]
-    denied = [each for each in ended if each.outcome is not Kind.OK]
-    served = len(ended) - len(denied)
-    if denied and served / len(ended) < share:
-        story = (
-            f"{served:,} of {len(ended):,} operations ended ok, and {share * 100:g}% have to. The first that did not:",
-            f"  {quote(denied[0])}",
+    unsuccessful = [each for each in ended if each.outcome is not Kind.OK]
+    served = len(ended) - len(unsuccessful)
+    if unsuccessful and served / len(ended) < share:
+        explanation = (
+            f"{served:,} of {len(ended):,} operations succeeded; {share * 100:g}% must. The first that did not:",
+            f"  {quote(unsuccessful[0])}",
         )
-        return Refuted(Anomaly("unavailable", story, (denied[0],)), checker="availability", operations=len(ended))
-    worked = {_sort(each) for each in ended if each.outcome is Kind.OK}
-    never = next((each for each in denied if _sort(each) not in worked), None)
+        return Refuted(
+            Anomaly("unavailable", explanation, (unsuccessful[0],)), checker="availability", operations=len(ended)
+        )
+    worked = {_category(each) for each in ended if each.outcome is Kind.OK}
+    never = next((each for each in unsuccessful if _category(each) not in worked), None)
     if never is not None and (isinstance(verdict, Upheld) or verdict.is_vacuous):
         return undecided_on(
-            history, f"no {_sort(never)} ever ended ok; the first: {quote(never)}", checker=verdict.checker
+            history, f"no {_category(never)} ever succeeded; the first: {quote(never)}", checker=verdict.checker
         )
     return replace(verdict, evidence={**verdict.evidence, "ok": served})

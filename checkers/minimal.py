@@ -1,4 +1,4 @@
-"""From a history that shows an anomaly to the fewest operations that show it."""
+"""Delta debugging: shrinking a history or a sequence to a 1-minimal one that still fails."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ P = TypeVar("P")
 def minimal_history(
     history: History, fails: Callable[[History], bool], *, begin_with: Collection[Operation] | None = None
 ) -> History:
-    """A part of the history that fails, and of which no operation can be left out without its ceasing to fail.
+    """Return a 1-minimal part of `history` for which `fails` is true.
 
-    What is left out is struck, as if it had never been, so `fails` must ask for the kind of the anomaly: a read of what a
-    struck write wrote is another one. Halves are left out first, then smaller parts, down to single operations (Zeller
-    and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002, section 3). It asks O(m^2) times at worst, for
-    the m operations that it begins with. Events of no client stay.
+    The algorithm is ddmin (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002, section
+    3). It calls `fails` O(m^2) times at worst for m operations. Events that belong to no client are never removed.
+
+    Removing a write turns a read of its value into a different anomaly, so `fails` must check the anomaly's kind.
 
     Args:
-        history: fails.
-        fails: whether a history shows the anomaly in question; it must say the same of the same history.
-        begin_with: the operations of the anomaly; if these alone do not fail, all of the history is begun with.
+        history: A history for which `fails` is true.
+        fails: Whether a history shows the anomaly. It must be deterministic.
+        begin_with: The operations of the anomaly. If they do not fail by themselves, start from the whole history.
     """
     if begin_with is not None:
         excerpt = with_the_world(history, begin_with)
@@ -46,54 +46,54 @@ def minimal_history(
     return history
 
 
-def without_chunks(rest: Sequence[T], size: int, will_do: Callable[[Sequence[T]], bool]) -> list[T]:
-    """Leave out every run of `size` operations that can be, from the front."""
-    return list(followed(_without_each_chunk(tuple(rest), size, list), will_do))
+def without_chunks(rest: Sequence[T], size: int, accepts: Callable[[Sequence[T]], bool]) -> list[T]:
+    """Remove, from front to back, every chunk of `size` items whose removal is accepted."""
+    return list(followed(_without_each_chunk(tuple(rest), size, list), accepts))
 
 
 def ddmin(items: Sequence[T], proposal: Callable[[tuple[T, ...]], P]) -> Generator[P, bool, tuple[T, ...]]:
-    """A shortest sub-sequence of which no single item can be left out: all are left out first, then halves, and so on.
+    """Return a 1-minimal subsequence, by trying to remove all items, then halves, and so on.
 
-    It yields a proposal for each shorter one, and is sent whether that will do.
+    The generator yields a proposal for each candidate, and must be sent whether the candidate is accepted.
     """
-    kept, size = tuple(items), len(items)
+    remaining, size = tuple(items), len(items)
     while size >= 1:
-        kept = yield from _without_each_chunk(kept, size, proposal)
-        size = min(size // 2, len(kept))
-    return kept
+        remaining = yield from _without_each_chunk(remaining, size, proposal)
+        size = min(size // 2, len(remaining))
+    return remaining
 
 
 def _without_each_chunk(
-    kept: tuple[T, ...], size: int, proposal: Callable[[tuple[T, ...]], P]
+    remaining: tuple[T, ...], size: int, proposal: Callable[[tuple[T, ...]], P]
 ) -> Generator[P, bool, tuple[T, ...]]:
     at = 0
-    while at < len(kept):
-        rest = kept[:at] + kept[at + size :]
+    while at < len(remaining):
+        rest = remaining[:at] + remaining[at + size :]
         if (yield proposal(rest)):
-            kept = rest
+            remaining = rest
         else:
             at += size
-    return kept
+    return remaining
 
 
-def followed(proposals: Generator[P, bool, T], will_do: Callable[[P], bool]) -> T:
-    """What is kept in the end, when each proposal is tried."""
+def followed(proposals: Generator[P, bool, T], accepts: Callable[[P], bool]) -> T:
+    """Drive a shrinking generator by testing each proposal, and return its final result."""
     try:
         proposal = next(proposals)
         while True:
-            proposal = proposals.send(will_do(proposal))
+            proposal = proposals.send(accepts(proposal))
     except StopIteration as end:
-        kept: T = end.value
-        return kept
+        remaining: T = end.value
+        return remaining
 
 
 def _bounds(size: int, parts: int) -> Sequence[tuple[int, int]]:
-    """Where parts of about equal size begin and end."""
+    """Return the start and end of `parts` chunks of about equal size."""
     bounds = [size * number // parts for number in range(parts + 1)]
     return [(begin, end) for begin, end in pairwise(bounds) if begin < end]
 
 
 def with_the_world(history: History, operations: Collection[Operation]) -> History:
-    """The events of these operations, and those of no client."""
-    kept = {index for operation in operations for index in (operation.invocation, operation.completion)}
-    return history.filter(lambda event: event.index in kept or event.process not in history.clients)
+    """Return the events of `operations`, and all events that belong to no client."""
+    remaining = {index for operation in operations for index in (operation.invocation, operation.completion)}
+    return history.filter(lambda event: event.index in remaining or event.process not in history.clients)

@@ -1,4 +1,4 @@
-"""What a history does not hold: how objects began, and who else was there."""
+"""Assumptions about what a history omits: the initial state of its objects, and clients that were not recorded."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ from .verdict import Refuted, Undecided, Verdict
 
 
 def starting(history: History, initial: Value | Missing) -> History:
-    """The same events, with objects that hold this at first."""
+    """Return the same history with `initial` as the initial value of its objects."""
     header = msgspec.structs.replace(history.header, initial=initial)
     return History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
 
 
 def possible_starts(verdict: Refuted, model: Model[Any] | None, history: History) -> list[Value]:
-    """What the operations of the anomaly saw, or found there to replace: one of it may have been there at first.
+    """Return plausible initial values: those that the anomaly's operations read or compared against.
 
-    Of a counter, what leaves the first sum that somebody saw.
+    For a counter, return the values that would explain the first observed sum.
     """
     if isinstance(model, Counter | SpokenCounter):
-        told = [(call_of(model, each), each.result) for each in history.operations if each.outcome is Kind.OK]
-        return [value for value in dict.fromkeys(model.may_begin(told)) if value != model.initial()]
+        results = [(call_of(model, each), each.result) for each in history.operations if each.outcome is Kind.OK]
+        return [value for value in dict.fromkeys(model.may_begin(results)) if value != model.initial()]
     seen: dict[Any, Value] = {}
     for operation in verdict.anomaly.operations:
         if operation.outcome is not Kind.OK:
@@ -42,7 +42,7 @@ def possible_starts(verdict: Refuted, model: Model[Any] | None, history: History
     return list(seen.values())
 
 
-# --- what may explain an anomaly that a checker of a workload finds
+# --- anomalies of workload checkers that an incomplete history may explain
 
 FROM_THE_START: Final = frozenset(
     {
@@ -57,23 +57,23 @@ FROM_THE_START: Final = frozenset(
         "unexpected-element",
     }
 )
-"""Anomalies that whatever was there at first may explain."""
+"""Anomaly kinds that an unknown initial state may explain."""
 
 BY_OTHERS: Final = FROM_THE_START | {"lost-write", "poll-skip", "int-poll-skip"}
-"""Those that others may explain, who are not in an excerpt."""
+"""Anomaly kinds that unrecorded clients may explain."""
 
 
 def excused(verdict: Verdict, outside: Outside) -> Verdict:
-    """The verdict, but undecided where what the history does not hold may explain what refutes it."""
+    """Return `verdict`, or Undecided if what `outside` allows the history to omit could explain its anomaly."""
     if outside == "nothing" or not isinstance(verdict, Refuted):
         return verdict
     anomaly = verdict.anomaly
-    is_excused = anomaly.kind in (FROM_THE_START if outside == "start" else BY_OTHERS)
-    if not is_excused and not (outside == "anything" and verdict.checker == "total-queue"):
+    is_explained = anomaly.kind in (FROM_THE_START if outside == "start" else BY_OTHERS)
+    if not is_explained and not (outside == "anything" and verdict.checker == "total-queue"):
         return verdict
-    who = "what was there at first" if outside == "start" else "somebody who is not in the excerpt"
+    cause = "the initial state" if outside == "start" else "a client outside the excerpt"
     return Undecided(
-        f"{anomaly.story[0].rstrip(':')}, which {who} may explain",
+        f"{anomaly.explanation[0].rstrip(':')}, which {cause} may explain",
         checker=verdict.checker,
         method=verdict.method,
         operations=verdict.operations,

@@ -1,4 +1,4 @@
-"""A limit in wall time: whatever runs longer is interrupted, native searches, too."""
+"""A wall-clock limit that interrupts the running code, including searches in the Rust core."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from ..histories.errors import UsageError
 
 
 class TimeUp(Exception):
-    """The limit in wall time was reached."""
+    """The wall-clock limit was reached."""
 
 
 @contextmanager
 def time_limit(limit_s: float | None) -> Iterator[None]:
-    """Raise `TimeUp` inside the block when it takes longer.
+    """Raise `TimeUp` inside the block if it runs longer than `limit_s` seconds.
 
     Raises:
-        UsageError: this platform, or this thread, has no alarm clock.
+        UsageError: SIGALRM is not available on this platform or in this thread.
     """
     if limit_s is None:
         yield
@@ -28,13 +28,13 @@ def time_limit(limit_s: float | None) -> Iterator[None]:
     if not hasattr(signal, "setitimer") or threading.current_thread() is not threading.main_thread():
         raise UsageError("--timeout needs a Unix system and the main thread; limit the search with --steps")
 
-    def ring(_number: int, _frame: FrameType | None) -> None:
+    def on_alarm(_number: int, _frame: FrameType | None) -> None:
         raise TimeUp
 
-    before = signal.signal(signal.SIGALRM, ring)
+    previous_handler = signal.signal(signal.SIGALRM, on_alarm)
     signal.setitimer(signal.ITIMER_REAL, limit_s)
     try:
         yield
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, before)
+        signal.signal(signal.SIGALRM, previous_handler)

@@ -1,6 +1,6 @@
-"""What a checker answers: Upheld, Refuted or Undecided, each with what it rests on.
+"""The verdicts of checkers: Upheld, Refuted and Undecided, each with its evidence.
 
-A verdict refuses to be a bool, so that nobody can take 'nobody knows' for a pass:
+Converting a verdict to bool raises TypeError, so that an undecided verdict cannot be mistaken for a pass:
 
     match Linearizable(Register()).check(history):
         case Upheld(witness): ...
@@ -27,16 +27,16 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Finding:
-    """What all verdicts have in common.
+    """The fields that all verdicts share.
 
     Attributes:
-        checker: its name, in kebab case.
-        model: the model that the history was held against, where there is one.
-        consistency: the consistency model that was decided, where there is one.
-        method: how it was decided.
-        operations: how many operations were judged.
-        evidence: counts and bounds that the verdict rests on; JSON values only.
-        notes: what a reader must know to read the verdict right (assumptions, lines left out).
+        checker: The checker's name, in kebab case.
+        model: The object model that the history was checked against, or "".
+        consistency: The consistency model that was checked, or "".
+        method: A description of the algorithm that decided.
+        operations: The number of operations checked.
+        evidence: Counts and bounds that support the verdict. All values are JSON values.
+        notes: Caveats for interpreting the verdict, such as assumptions and skipped lines.
     """
 
     checker: str = ""
@@ -48,43 +48,52 @@ class Finding:
     notes: tuple[str, ...] = ()
 
     def __bool__(self) -> NoReturn:
-        raise TypeError("a verdict is no bool: match it against Upheld, Refuted and Undecided")
+        raise TypeError("a verdict is not a bool: match it against Upheld, Refuted and Undecided")
 
     def __str__(self) -> str:
         subject = f"{self.checker} of {self.model}" if self.model else self.checker
         counted = f"{self.operations:,} operation{'' if self.operations == 1 else 's'}" if self.operations else ""
         head = ", ".join(filter(None, (subject, counted)))
         lines = [f"{type(self).__name__}{': ' if head else ''}{head}", *self._because(), *self.notes]
-        return "\n    ".join(line for told in lines for line in told.split("\n"))
+        return "\n    ".join(line for text in lines for line in text.split("\n"))
 
     def _because(self) -> tuple[str, ...]:
-        """What there is to say beyond the word."""
         return ()
 
 
 @dataclass(frozen=True, slots=True)
 class Upheld(Finding):
-    """It holds. `witness` is what an independent linear-time function can re-check (an order, a table, counts)."""
+    """The property holds.
+
+    Attributes:
+        witness: Evidence that an independent function can check in linear time, such as an order, a table or counts.
+    """
 
     witness: Any = None
 
 
 @dataclass(frozen=True, slots=True)
 class Refuted(Finding):
-    """It does not hold, and the anomaly shows why."""
+    """The property is violated.
+
+    Attributes:
+        anomaly: The counterexample and its explanation.
+    """
 
     anomaly: Anomaly
 
     def _because(self) -> tuple[str, ...]:
-        return self.anomaly.story
+        return self.anomaly.explanation
 
 
 @dataclass(frozen=True, slots=True)
 class Undecided(Finding):
-    """Nobody knows; `reason` says what ran out or what does not apply. It is never a pass.
+    """The checker could not decide. This is never a pass.
 
-    `is_vacuous`: nothing was proven, since nothing that was observed could have been wrong.
-    `until_ns`: where the run was too short to tell: how long it would have to go on; 0 where that would not help.
+    Attributes:
+        reason: Which limit was reached, or why the checker does not apply.
+        is_vacuous: Whether nothing was proven because no observed result could have been wrong.
+        until_ns: If the run was too short, the time until which it would have to continue. Otherwise 0.
     """
 
     reason: str
@@ -100,21 +109,21 @@ Verdict: TypeAlias = Upheld | Refuted | Undecided
 
 @dataclass(frozen=True, slots=True, init=False)
 class Anomaly:
-    """Evidence that a person can check by hand.
+    """A counterexample that a person can check by hand.
 
     Attributes:
-        kind: the kind of anomaly, in kebab case; shrinking keeps it.
-        story: sentences, each of which a reader can verify.
-        operations: the operations involved, as they stand in the history that was judged.
-        history: a 1-minimal sub-history that is refuted by itself, where one can be cut out.
-        facts: the notes of the trace involved.
-        edges: the dependency cycle with a reason on each edge, where there is one: these alone, or the `graph` that was given.
-        beside: those of the operations that explain it, and on which it does not rest.
-        order: an order in which operations may have taken effect, up to one that fits nowhere: the last; empty where none is told.
+        kind: The kind of anomaly, in kebab case. Shrinking preserves it.
+        explanation: Lines of text, each of which a reader can verify. `story` is an alias, and the name in JSON.
+        operations: The operations involved, as they appear in the checked history.
+        history: A 1-minimal part of the history that is refuted by itself, if one can be extracted.
+        facts: The trace notes involved.
+        edges: The dependency cycle with a reason on each edge, if any: a tuple of edges, or the `graph` passed in.
+        beside: The subset of `operations` that is shown only for context.
+        order: A possible order of the operations that ends with the one that cannot be placed. Empty if unknown.
     """
 
     kind: str
-    story: tuple[str, ...]
+    explanation: tuple[str, ...]
     operations: tuple[Operation, ...]
     history: History | None
     facts: tuple[Note, ...]
@@ -122,12 +131,12 @@ class Anomaly:
     beside: tuple[Operation, ...]
     order: tuple[Operation, ...]
 
-    __match_args__ = ("kind", "story", "operations", "history", "facts", "graph")
+    __match_args__ = ("kind", "explanation", "operations", "history", "facts", "graph")
 
     def __init__(
         self,
         kind: str,
-        story: tuple[str, ...],
+        explanation: tuple[str, ...] = (),
         operations: tuple[Operation, ...] = (),
         history: History | None = None,
         facts: tuple[Note, ...] = (),
@@ -136,118 +145,124 @@ class Anomaly:
         beside: tuple[Operation, ...] = (),
         order: tuple[Operation, ...] = (),
         edges: tuple[Edge, ...] | None = None,
+        story: tuple[str, ...] | None = None,
     ) -> None:
-        told = (kind, story, operations, history, facts, edges if graph is None else graph, beside, order)
-        for name, value in zip(Anomaly.__slots__, told, strict=True):
+        text = explanation if story is None else story  # `replace(anomaly, story=...)` passes both
+        values = (kind, text, operations, history, facts, edges if graph is None else graph, beside, order)
+        for name, value in zip(Anomaly.__slots__, values, strict=True):
             object.__setattr__(self, name, value)
 
     @property
+    def story(self) -> tuple[str, ...]:
+        """Alias of `explanation`."""
+        return self.explanation
+
+    @property
     def graph(self) -> nx.MultiDiGraph[Any] | None:
-        """The edges as a graph of networkx, which takes longer to import than most histories take to judge."""
+        """The edges as a networkx graph. It is built on demand, because importing networkx is slow."""
         return anomaly_graph(self.edges) if isinstance(self.edges, tuple) else self.edges
 
     def __str__(self) -> str:
-        return "\n".join(self.story)
+        return "\n".join(self.explanation)
 
 
 Objection: TypeAlias = Anomaly | str | None
-"""What there is to say against something: an anomaly; why nothing can be said; or nothing."""
+"""The result of a partial check: an anomaly, the reason why it is undecided, or None if it passed."""
 
 
 class Checker(Protocol):
-    """Decides one question about a history."""
+    """A checker of one property of histories."""
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict; the same for the same history, everywhere."""
+        """Return the verdict on `history`. It must be deterministic, on every platform."""
         ...
 
 
 class TraceChecker(Protocol):
-    """Decides one question about a trace."""
+    """A checker of one property of traces."""
 
     def check(self, trace: Trace, /) -> Verdict:
-        """The verdict; the same for the same trace, everywhere."""
+        """Return the verdict on `trace`. It must be deterministic, on every platform."""
         ...
 
 
 class Judge(Protocol):
-    """Decides one question about all the evidence of a run."""
+    """A checker of one property of a whole run, including its history and its trace."""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict; the same for the same evidence, everywhere."""
+        """Return the verdict on the run. It must be deterministic, on every platform."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class OnHistory:
-    """Asks a checker about what clients saw alone."""
+    """An adapter that applies a history checker to the history of a run."""
 
     checker: Checker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The checker's verdict."""
+        """Return the checker's verdict on the run's history."""
         return self.checker.check(evidence.history)
 
 
 @dataclass(frozen=True, slots=True)
 class OnTrace:
-    """Asks a checker about what happened inside alone."""
+    """An adapter that applies a trace checker to the trace of a run."""
 
     checker: TraceChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The checker's verdict."""
+        """Return the checker's verdict on the run's trace."""
         return self.checker.check(evidence.trace)
 
 
 def on_history(checker: Checker) -> Judge:
-    """The checker, asked about all the evidence of a run."""
+    """Adapt a history checker, so that it takes the evidence of a run."""
     return OnHistory(checker)
 
 
 def on_trace(checker: TraceChecker) -> Judge:
-    """The checker, asked about all the evidence of a run."""
+    """Adapt a trace checker, so that it takes the evidence of a run."""
     return OnTrace(checker)
 
 
 @dataclass(frozen=True, slots=True)
 class AllOf:
-    """The conjunction of several checkers: the first refutation refutes, then the first doubt leaves it open.
+    """The conjunction of several checkers. It returns the first refuted verdict, or else the first undecided one.
 
-    A checker for which nothing happened that could have refuted is no doubt, and is named, as long as another one had
-    something to decide.
+    A vacuous verdict only adds a note, provided that some other checker is upheld.
     """
 
     judges: tuple[Judge, ...]
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Refuted or Undecided as one of them says; Upheld where all of them do that had something to decide."""
-        doubt: Undecided | None = None
+        """Run the checkers in order, and combine their verdicts."""
+        first_undecided: Undecided | None = None
         upheld: list[Upheld] = []
         vacuous: list[Undecided] = []
-        for judge in self.judges:
-            match judge(evidence):
+        for checker in self.judges:
+            match checker(evidence):
                 case Refuted() as refuted:
                     return refuted
                 case Undecided(is_vacuous=True) as undecided:
                     vacuous.append(undecided)
                 case Undecided() as undecided:
-                    doubt = undecided if doubt is None else doubt
+                    first_undecided = undecided if first_undecided is None else first_undecided
                 case verdict:
                     upheld.append(verdict)
-        if doubt is None and not upheld:
-            doubt = next(iter(vacuous), None)
-        if doubt is not None:
-            return replace(doubt, reason=f"{doubt.checker}: {doubt.reason}")
-        told = {verdict.checker: dict(verdict.evidence) for verdict in upheld}
+        if first_undecided is None and not upheld:
+            first_undecided = next(iter(vacuous), None)
+        if first_undecided is not None:
+            return replace(first_undecided, reason=f"{first_undecided.checker}: {first_undecided.reason}")
+        by_checker = {verdict.checker: dict(verdict.evidence) for verdict in upheld}
         operations = max((verdict.operations for verdict in upheld), default=0)
         notes = tuple(f"{verdict.checker}: {verdict.reason}" for verdict in vacuous)
-        method = "one checker after the other"
-        return Upheld(checker="all-of", method=method, operations=operations, evidence=told, notes=notes)
+        method = "all checkers in sequence"
+        return Upheld(checker="all-of", method=method, operations=operations, evidence=by_checker, notes=notes)
 
 
 def all_of(*judges: Judge) -> Judge:
-    """All of them as one: a claim that says several things holds when all of them do."""
+    """Combine checkers into one that is upheld only if all of them are. See `AllOf` for vacuous verdicts."""
     return AllOf(judges)
 
 
@@ -255,23 +270,23 @@ WORDS: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refuted", Unde
 
 
 def word(verdict: Verdict) -> str:
-    """`upheld`, `refuted` or `undecided`."""
+    """Return `upheld`, `refuted` or `undecided`."""
     return WORDS[type(verdict)]
 
 
 def is_vacuous(verdict: Verdict) -> bool:
-    """Whether nothing was proven, since nothing that was observed could have been wrong."""
+    """Return whether `verdict` is undecided because no observed result could have been wrong."""
     return isinstance(verdict, Undecided) and verdict.is_vacuous
 
 
 def conclude(anomaly: Anomaly | None = None, *, doubt: str = "", vacuous: str = "", **about: Any) -> Verdict:
-    """The verdict that follows from what was found: an anomaly refutes, and where there is no reason for less, it is upheld.
+    """Return Refuted if there is an anomaly, else Undecided if there is a reason, else Upheld.
 
     Args:
-        anomaly: what is wrong.
-        doubt: why nobody can tell.
-        vacuous: why nothing that was observed could have been wrong.
-        about: what all verdicts have in common.
+        anomaly: The violation, if one was found.
+        doubt: Why the checker cannot decide.
+        vacuous: Why no observed result could have been wrong.
+        about: The fields of `Finding`.
     """
     if anomaly is not None:
         return Refuted(anomaly, **about)
@@ -279,23 +294,23 @@ def conclude(anomaly: Anomaly | None = None, *, doubt: str = "", vacuous: str = 
 
 
 def finding_of(verdict: Verdict, **changes: Any) -> dict[str, Any]:
-    """What a verdict has in common with all others, to make one of another kind with."""
+    """Return the `Finding` fields of a verdict with `changes` applied, for building a verdict of another type."""
     return {each.name: getattr(verdict, each.name) for each in fields(Finding)} | changes
 
 
 def undecided_on(history: History, reason: str, **about: Any) -> Undecided:
-    """Nobody knows whether a history is right; it says how many operations that has, and what a reader must know of it."""
+    """Return an undecided verdict that carries the history's operation count and remarks."""
     return Undecided(reason, operations=len(history.pairing), notes=history.remarks, **about)
 
 
 def gravest(verdicts: Iterable[Verdict], upheld: Upheld) -> Verdict:
-    """The first that refutes, or else the first that leaves it open; where all of them uphold, this one."""
-    grave = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
-    return next((verdict for verdict in grave if isinstance(verdict, Refuted)), grave[0] if grave else upheld)
+    """Return the first refuted verdict, else the first undecided one, else `upheld`."""
+    failures = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
+    return next((verdict for verdict in failures if isinstance(verdict, Refuted)), failures[0] if failures else upheld)
 
 
 def worst(words: Iterable[str]) -> str:
-    """The verdict of many: one refuted refutes, then one undecided leaves it open. Of none: undecided."""
+    """Return the most severe of the words `refuted`, `undecided` and `upheld`, or `undecided` if there are none."""
     found = set(words)
     for candidate in ("refuted", "undecided", "upheld"):
         if candidate in found:
@@ -304,27 +319,27 @@ def worst(words: Iterable[str]) -> str:
 
 
 def describe(verdict: Verdict) -> dict[str, Value]:
-    """The verdict as the JSON object that `--json` prints and the store keeps."""
-    told: dict[str, Any] = {"verdict": word(verdict), "checker": verdict.checker}
+    """Return the verdict as the JSON object that `--json` prints and that saved runs contain."""
+    data: dict[str, Any] = {"verdict": word(verdict), "checker": verdict.checker}
     if verdict.model:
-        told["model"] = verdict.model
+        data["model"] = verdict.model
     if verdict.consistency:
-        told["consistency"] = verdict.consistency
-    told["method"] = verdict.method
-    told["operations"] = verdict.operations
-    told["reason"] = verdict.reason if isinstance(verdict, Undecided) else ""
-    told["is_vacuous"] = is_vacuous(verdict)
-    told["anomaly"] = _describe_anomaly(verdict.anomaly) if isinstance(verdict, Refuted) else None
-    told["evidence"] = thaw(verdict.evidence)
-    told["notes"] = list(verdict.notes)
-    return told
+        data["consistency"] = verdict.consistency
+    data["method"] = verdict.method
+    data["operations"] = verdict.operations
+    data["reason"] = verdict.reason if isinstance(verdict, Undecided) else ""
+    data["is_vacuous"] = is_vacuous(verdict)
+    data["anomaly"] = _describe_anomaly(verdict.anomaly) if isinstance(verdict, Refuted) else None
+    data["evidence"] = thaw(verdict.evidence)
+    data["notes"] = list(verdict.notes)
+    return data
 
 
 def _describe_anomaly(anomaly: Anomaly) -> dict[str, Any]:
     return {
         "kind": anomaly.kind,
         "operations": [operation.invocation for operation in anomaly.operations],
-        "story": list(anomaly.story),
+        "story": list(anomaly.explanation),
         "facts": [[note.time, note.node, note.kind, thaw(note.facts)] for note in anomaly.facts],
         "graph": _describe_graph(anomaly),
         "order": [operation.invocation for operation in anomaly.order],
@@ -332,15 +347,15 @@ def _describe_anomaly(anomaly: Anomaly) -> dict[str, Any]:
 
 
 def _describe_graph(anomaly: Anomaly) -> list[list[Value]]:
-    """The edges: from where, to where, and why; an operation is the index of its invocation, anything else a text."""
+    """Return [source, target, reason] for each edge. An operation is its invocation index, any other vertex a string."""
     if anomaly.edges is None:
         return []
     known = {operation.invocation for operation in anomaly.operations}
 
-    def told(vertex: Any) -> Value:
+    def encode(vertex: Any) -> Value:
         return vertex if vertex in known or isinstance(vertex, str) else to_json(vertex)
 
     if isinstance(anomaly.edges, tuple):
-        return [[told(edge.before), told(edge.after), edge.reason] for edge in as_listed(anomaly.edges)]
+        return [[encode(edge.before), encode(edge.after), edge.reason] for edge in as_listed(anomaly.edges)]
     edges = anomaly.edges.edges(data="reason", default="")
-    return [[told(before), told(after), reason] for before, after, reason in edges]
+    return [[encode(before), encode(after), reason] for before, after, reason in edges]

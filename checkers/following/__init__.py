@@ -1,4 +1,4 @@
-"""Linearizability of a history that is still being written."""
+"""Online linearizability checking of a history that is still being recorded."""
 
 from .follower import Follower
 

@@ -1,4 +1,4 @@
-"""Who follows a history: it looks at the tails while they have an order, and at all events where they have none."""
+"""The online checker. It checks only the recent operations, and rereads the whole history if that fails."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from ...histories.spool import Spool
 from ...specs.model import Model, model_name
 from ..assess import assess
 from ..assessment import Assessment, Question
-from ..linearizability.observed import told_unread
+from ..linearizability.observed import unread_notes
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from .tails import Tails
 
 WINDOW: Final = 8192
-"""After so many events it looks, where nobody says otherwise."""
+"""Default number of events between two checks."""
 
-STEPS: Final = 200
-"""For each event of a window, so many steps are spent on a tail before all events are looked at."""
+STEPS_PER_EVENT: Final = 200
+"""Steps per event of a window that a tail may use before the whole history is checked."""
 
 
 class Follower:
-    """Judges a history while it is recorded, in memory that does not grow with its length.
+    """Checks a history while it is being recorded, in memory that does not grow with its length.
 
         with Follower("kv") as follower:
             for event in events:
@@ -35,17 +35,18 @@ class Follower:
                     break
             print(follower.verdict())
 
-    Events wait in a temporary file. All of them are read once more before a violation is told, so that it is certain.
+    Events are stored in a temporary file. Before a violation is reported, the whole file is checked again to confirm
+    it.
 
     Args:
-        model: what the history is about; None for what it tells by itself.
-        window: after how many events it looks at them.
-        question: what is asked, in place of a model alone.
-        reading: how lines are read.
-        name: what messages call the history.
+        model: A model, the name of a built-in model, or None to infer it from the history.
+        window: The number of events between two checks.
+        question: All options of the check. If given, `model` is ignored.
+        reading: The options for parsing lines.
+        name: The name of the history in messages.
 
     Raises:
-        UsageError: what is asked cannot be told before the end.
+        UsageError: The requested check needs the complete history.
     """
 
     def __init__(
@@ -59,19 +60,17 @@ class Follower:
     ) -> None:
         self._question = replace(question or Question(model=model), frontier=False, timeout_s=None)
         if self._question.consistency is not None or reading.order == "time":
-            raise UsageError(
-                "only linearizability in the order of lines can be followed; check the file when it is whole"
-            )
+            raise UsageError("only linearizability in line order can be followed; check the file once it is complete")
         self._window, self._spool = window, Spool(reading, name)
         self._tails: Tails | None = None
         self._lines = self._unseen = 0
         self._notes: tuple[str, ...] = ()
         self.last: Verdict = Undecided(
-            "nothing was proven: there is no operation", is_vacuous=True, checker="linearizability"
+            "nothing was proven: there are no operations", is_vacuous=True, checker="linearizability"
         )
-        """The verdict at the last look."""
+        """The verdict of the latest check."""
         self.is_refuted = False
-        """Whether it is wrong, whatever else is to come."""
+        """Whether the history is refuted, regardless of future events."""
 
     def __enter__(self) -> Self:
         return self
@@ -80,11 +79,11 @@ class Follower:
         self._spool.close()
 
     def add(self, event: Event) -> bool:
-        """Take the next event; answers `is_refuted`, which shows within a window. The errors are those of `verdict`."""
+        """Add an event and return `is_refuted`, which may lag by one window. Raises the same errors as `verdict`."""
         return self.add_lines(encode_event(event))
 
     def add_lines(self, lines: bytes) -> bool:
-        """The same for whole lines of a file."""
+        """Add complete lines of a history file and return `is_refuted`, like `add`."""
         self._spool.write(lines)
         self._unseen += lines.count(b"\n") or bool(lines)
         if self._unseen >= max(self._window, 0 if self._tails else self._lines // 2):
@@ -93,31 +92,31 @@ class Follower:
 
     @property
     def kept(self) -> int | None:
-        """How many operations are in memory; None where it has to read all events whenever it looks."""
+        """The number of operations in memory, or None if every check has to reread the whole history."""
         return None if self._tails is None else self._tails.kept
 
     def verdict(self) -> Verdict:
-        """The verdict on all events so far. An upheld one has no witness once operations were forgotten.
+        """Return the verdict on all events so far. Once operations have been discarded, Upheld has no witness.
 
         Raises:
-            UsageError: there is no such model, or it does not have an action.
-            MalformedHistory: the events are no history.
+            UsageError: The model does not exist, or lacks an action of the history.
+            MalformedHistory: The events are not a valid history.
         """
         if self._unseen and not self.is_refuted:
             self._lines, self._unseen = self._lines + self._unseen, 0
             if not self._tails_hold():
-                self._look_at_all()
+                self._check_whole_history()
         return self.last
 
     def _tails_hold(self, events: History | None = None) -> bool:
-        """Whether they have an order with these events; by default with the latest."""
+        """Add `events` (by default the new ones) to the tails, and return whether they are still linearizable."""
         tails, self._tails = self._tails, None
         if tails is None:
             return False
-        with suppress(UpheldError):  # all events together tell what is wrong, and where
+        with suppress(UpheldError):  # checking the whole history reports the error with its position
             for event in self._spool.latest() if events is None else events:
                 tails.add(event)
-            if tails.hold(self._window // 8, self._question.steps_max or STEPS * self._window):
+            if tails.hold(self._window // 8, self._question.steps_max or STEPS_PER_EVENT * self._window):
                 self._tails, self.last = tails, self._upheld(tails)
         return self._tails is not None
 
@@ -127,13 +126,13 @@ class Follower:
         return Upheld(
             checker="linearizability",
             model=model_name(tails.model),
-            method="following it",
+            method="online checking",
             operations=tails.operations,
             evidence={"shards": len(proving)},
-            notes=(*self._notes, *told_unread(proving)),
+            notes=(*self._notes, *unread_notes(proving)),
         )
 
-    def _look_at_all(self) -> None:
+    def _check_whole_history(self) -> None:
         history = self._spool.whole()
         if not history.clients:
             return
@@ -143,13 +142,15 @@ class Follower:
         self.is_refuted = is_final and isinstance(found.verdict, Refuted)
         if is_final and self._lines >= self._window and _is_plain(history, found):
             model: Any = found.about.model
-            is_told = hasattr(model, "starting") and not isinstance(history.header.initial, Missing)
-            self._tails = Tails(model.starting(history.header.initial) if is_told else model)
+            has_initial = hasattr(model, "starting") and not isinstance(history.header.initial, Missing)
+            self._tails = Tails(model.starting(history.header.initial) if has_initial else model)
             self._tails_hold(history)
 
 
 def _is_plain(history: History, found: Assessment) -> bool:
-    """Whether the history is right so far, and its events go to the model as they are."""
-    is_right = isinstance(found.verdict, Upheld) or is_vacuous(found.verdict)
+    """Return whether the history is linearizable so far, and needed no normalization."""
+    is_linearizable = isinstance(found.verdict, Upheld) or is_vacuous(found.verdict)
     is_as_recorded = found.about.history.columns is history.columns or found.about.history == history
-    return is_right and is_as_recorded and found.question.condition is None and history.header.nil_read == "absent"
+    return (
+        is_linearizable and is_as_recorded and found.question.condition is None and history.header.nil_read == "absent"
+    )

@@ -1,4 +1,4 @@
-"""Does one order of the operations, in real time, explain every answer?"""
+"""The linearizability checker. `check.py` has the public class, and `portfolio.py` lists the strategies in order."""
 
 from .check import Linearizable
 from .witness import Witness, fault_in, is_a_linearization

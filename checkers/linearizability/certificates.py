@@ -1,4 +1,4 @@
-"""What proves a verdict is checked once more, by something that had no part in finding it."""
+"""Independent confirmation of counterexamples by brute force."""
 
 from __future__ import annotations
 
@@ -8,33 +8,36 @@ from typing import Any, Final
 from ...histories.history import History
 from ...specs.consistency.lattice import Contradiction
 from ...specs.model import Model
-from .classes import classes_of
-from .prepare import Forms, Shard, prepare
+from .brute_force import search_classes
+from .prepare import SignatureTable, prepare
+from .subhistory import Subhistory
 
 STEPS_MAX: Final = 2_000
-"""So many steps of brute force are spent on a counter-example, and two for each of its operations."""
+"""Base step limit for confirming a counterexample. Each of its operations adds two steps."""
 
 
-def must_have_no_order(part: History, model: Model[Any], method: str) -> None:
-    """Refute a counter-example by brute force, which asks the model alone.
+def confirm_counterexample(part: History, model: Model[Any], method: str) -> None:
+    """Confirm a counterexample with a brute-force search that depends only on the model.
 
     Raises:
-        Contradiction: it has an order.
+        Contradiction: The counterexample has a linearization.
     """
     case = prepare(part, model)
-    if all(_has_order(each, case.forms) for each in case.shards):
-        raise Contradiction(f"by {method} it is not linearizable, and brute force finds an order of what proves it")
+    if all(_has_order(each, case.signatures) for each in case.subhistories):
+        raise Contradiction(f"{method} refuted the history, but brute force finds an order of the counterexample")
 
 
-def must_have_none_from(starts: Sequence[Any], part: Shard, forms: Forms) -> None:
-    """The same from the states that one of its operations tells; from the start that one alone would refute it.
+def confirm_anchored_counterexample(starts: Sequence[Any], part: Subhistory, signatures: SignatureTable) -> None:
+    """Confirm an anchored counterexample from the anchor's states. From the initial state, the anchor alone would fail.
 
     Raises:
-        Contradiction: it has an order.
+        Contradiction: The counterexample has a linearization.
     """
-    if _has_order(part, forms, starts):
-        raise Contradiction("by a late start it is not linearizable, and brute force finds an order from there")
+    if _has_order(part, signatures, starts):
+        raise Contradiction("a restart from an anchor refuted the history, but brute force finds an order from there")
 
 
-def _has_order(shard: Shard, forms: Forms, starts: Sequence[Any] = ()) -> bool:
-    return classes_of(shard, forms, STEPS_MAX + 2 * len(shard), largest=1, starts=starts).stuck is None
+def _has_order(subhistory: Subhistory, signatures: SignatureTable, starts: Sequence[Any] = ()) -> bool:
+    return (
+        search_classes(subhistory, signatures, STEPS_MAX + 2 * len(subhistory), largest=1, starts=starts).stuck is None
+    )

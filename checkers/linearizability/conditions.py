@@ -1,4 +1,4 @@
-"""Variants of linearizability: for objects that outlive crashes, keep the order of each producer alone, or serve several at once."""
+"""Variants of linearizability: strict, durable, local and set-linearizability."""
 
 from __future__ import annotations
 
@@ -21,62 +21,73 @@ from ...specs.objects.queue import Queue
 from ..verdict import Refuted, Upheld, Verdict, is_vacuous, undecided_on
 from .check import Linearizable
 from .prepare import call_of
-from .together import in_sets
+from .set_linearizability import check_set_linearizability
 
 
 class _CutOff(History):
-    """A history in which an `info` is the crash of its client, and the end of the time in which its operation may take effect."""
+    """A history in which an `info` event is a client crash, after which its operation can no longer take effect."""
 
     @cached_property
     def pairing(self) -> Pairing:
-        """The operations of clients; only those never end that have no completion at all."""
-        told = super().pairing
-        return structs.replace(told, ended=np.where(told.completion == ABSENT, ABSENT, self._places[told.completion]))
+        """The client operations. Only those without any completion event stay open forever."""
+        pairing = super().pairing
+        return structs.replace(
+            pairing, ended=np.where(pairing.completion == ABSENT, ABSENT, self._places[pairing.completion])
+        )
 
 
-def _with_crashes_told(history: History) -> History:
-    """Where a crash of everything is recorded, each open operation that gets no answer has its `info` there."""
+def _with_crash_events(history: History) -> History:
+    """Return the history with an `info` event for each pending operation at each recorded crash of the whole system."""
     crashes = {each.index for each in history.nemesis() if each.action == "crash" and each.value in {None, MISSING}}
     if not crashes:
         return history
-    unanswered = {each.invocation: each.completion for each in history.operations if each.is_pending}
-    events, waiting, told = list[Event](), dict[Process, Event](), set[int | None]()
+    pending = {each.invocation: each.completion for each in history.operations if each.is_pending}
+    events, waiting, moved = list[Event](), dict[Process, Event](), set[int | None]()
     for event in history.in_order():
-        if event.index in told:
+        if event.index in moved:
             continue
         events.append(event)
         waiting.pop(event.process, None)
-        if event.index in unanswered:
+        if event.index in pending:
             waiting[event.process] = event
         elif event.index in crashes:
             events += [structs.replace(each, kind=Kind.INFO, time=event.time) for each in waiting.values()]
-            told.update(unanswered[each.index] for each in waiting.values())
+            moved.update(pending[each.index] for each in waiting.values())
             waiting.clear()
-    return History.of_events(events, header=history.header, notes=history.notes) if told else history
+    return History.of_events(events, header=history.header, notes=history.notes) if moved else history
 
 
 def strict(checker: Linearizable, history: History) -> Verdict:
-    """An operation takes effect before the crash that cuts it off, or never (Aguilera and Frolund, 2003)."""
-    history = _with_crashes_told(history)
+    """Check strict linearizability: an interrupted operation takes effect before the crash or never.
+
+    Source: Aguilera and Frolund, 2003.
+    """
+    history = _with_crash_events(history)
     verdict = checker.check(history)
     if isinstance(verdict, Refuted) or not np.any(
         (history.pairing.ended == ABSENT) & (history.pairing.completion != ABSENT)
     ):
         return verdict
     if not history.keeps_own_order:
-        return undecided_on(history, "not applicable: the clocks are too far apart to tell what came before a crash")
+        return undecided_on(history, "not applicable: the clock skew is too large to determine what preceded a crash")
     cut = _CutOff(history.columns, header=history.header, notes=history.notes, path=history.path, lines=history.lines)
     verdict = checker.check(cut)
     return replace(
-        verdict, notes=(*verdict.notes, "an info is taken for a crash: its operation took effect before it, or never")
+        verdict,
+        notes=(*verdict.notes, "an info event is treated as a crash: its operation took effect before it, or never"),
     )
 
 
 def local(checker: Linearizable, history: History) -> Verdict:
-    """The elements of each producer are linearizable by themselves, with all that found nothing (Haas et al., 2016)."""
+    """Check local linearizability: each producer's elements, with all empty takes, are linearizable by themselves.
+
+    Source: Haas et al., 2016.
+    """
     model = None if checker.model is None else started(checker.model, history)
     if not isinstance(model, Queue) or isinstance(model, BoundedQueue) or model.initial():
-        return undecided_on(history, "not applicable: it is about containers that begin empty and have no bounds")
+        return undecided_on(
+            history, "not applicable: local linearizability needs an unbounded container that starts empty"
+        )
     producers: dict[object, Process] = {}
     elements = []
     for each in history.operations:
@@ -86,9 +97,9 @@ def local(checker: Linearizable, history: History) -> Verdict:
             return undecided_on(history, f"not applicable: two processes add {to_json(each.argument)}")
     verdicts = []
     for producer in dict.fromkeys(producers.values()) or [None]:
-        told = zip(history.operations, elements, strict=True)
+        pairs = zip(history.operations, elements, strict=True)
         verdict = checker.check(
-            history.only(each for each, element in told if producers.get(element, producer) == producer)
+            history.only(each for each, element in pairs if producers.get(element, producer) == producer)
         )
         if isinstance(verdict, Refuted):
             return verdict
@@ -97,16 +108,16 @@ def local(checker: Linearizable, history: History) -> Verdict:
 
 
 def _together(verdicts: Sequence[Verdict], history: History) -> Verdict:
-    """What the producers come to, of which none is refuted."""
+    """Combine the verdicts for all producers, none of which is refuted."""
     upheld = [each for each in verdicts if isinstance(each, Upheld)]
-    doubts = [each for each in verdicts if not isinstance(each, Upheld) and not is_vacuous(each)]
-    if doubts or not upheld:
-        return (doubts or verdicts)[0]
-    lost = [
+    undecided = [each for each in verdicts if not isinstance(each, Upheld) and not is_vacuous(each)]
+    if undecided or not upheld:
+        return (undecided or verdicts)[0]
+    pending_takes = [
         each.invocation for verdict in upheld for each in verdict.witness if each.is_pending and each.argument is None
     ]
-    if len(set(lost)) < len(lost):
-        return undecided_on(history, "a take whose answer got lost is needed for the elements of two producers")
+    if len(set(pending_takes)) < len(pending_takes):
+        return undecided_on(history, "one pending take is needed for the elements of two producers")
     witness, evidence = tuple(each.witness for each in upheld), {"producers": len(verdicts)}
     return replace(
         upheld[0], witness=witness, operations=len(history.pairing), evidence=evidence, notes=history.remarks
@@ -115,12 +126,12 @@ def _together(verdicts: Sequence[Verdict], history: History) -> Verdict:
 
 CONDITIONS: Final[Mapping[str, Callable[[Linearizable, History], Verdict]]] = {
     "strict": strict,
-    "durable": Linearizable.check,  # what a crash cuts off is pending (Izraelevitz, Mendes and Scott, 2016)
+    "durable": Linearizable.check,  # an operation interrupted by a crash is pending (Izraelevitz, Mendes and Scott, 2016)
     "local": local,
-    "set": in_sets,
+    "set": check_set_linearizability,
 }
 
 
-def under(condition: str, checker: Linearizable, history: History) -> Verdict:
-    """The verdict under one of the `CONDITIONS`."""
+def check_condition(condition: str, checker: Linearizable, history: History) -> Verdict:
+    """Check `history` under one of the `CONDITIONS`."""
     return replace(CONDITIONS[condition](checker, history), checker=f"{condition}-linearizability")

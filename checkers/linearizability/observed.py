@@ -1,4 +1,4 @@
-"""Which answers could have been wrong: what an upheld verdict rests on."""
+"""Vacuity detection: counting the results that could have been wrong, which an upheld verdict depends on."""
 
 from __future__ import annotations
 
@@ -12,76 +12,87 @@ import numpy.typing as npt
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, identity, same
 from ...specs.model import acknowledgements
-from .prepare import NEVER, Form, Forms, Prepared
+from .prepare import OpSignature, Prepared, SignatureTable
+from .subhistory import NEVER
 from .transitions import outcomes
 
-FORMS_MAX: Final = 30
-"""So many operations lead from one state to the next that an acknowledgement is tried in."""
+SAMPLE_SIGNATURES_MAX: Final = 30
+"""Maximum number of signatures that are applied to generate sample states."""
 
 
 def observed(case: Prepared) -> list[int]:
-    """By shard: how many answers some other state of the object would not have given."""
-    telling = _telling(case.forms)
-    return [int(np.count_nonzero(telling[shard.form] & (shard.ended != NEVER))) for shard in case.shards]
+    """Return, for each subhistory, the number of results that would have been different in some other state."""
+    is_informative = _informative_signatures(case.signatures)
+    return [
+        int(np.count_nonzero(is_informative[subhistory.signature] & (subhistory.ended != NEVER)))
+        for subhistory in case.subhistories
+    ]
 
 
-def told_unread(counts: Sequence[int]) -> tuple[str, ...]:
-    """A note about the objects that nothing is proven about, where there are some."""
+def unread_notes(counts: Sequence[int]) -> tuple[str, ...]:
+    """Return a note about the objects that were never read, if there are any."""
     unread = counts.count(0)
     if not unread:
         return ()
     return (f"{unread} of {len(counts)} keys were never read: nothing is proven about them",)
 
 
-def _telling(forms: Forms) -> npt.NDArray[np.bool_]:
-    """By form: whether there is a state in which the operation would have answered otherwise, or not at all.
+def _informative_signatures(signatures: SignatureTable) -> npt.NDArray[np.bool_]:
+    """Return, for each signature, whether some state would have made its result different or impossible.
 
-    An operation that changes no state tells what the state is. Any other may answer the same everywhere, as a write does;
-    that is found out for each action once, in states that the operations of the history lead to.
+    A pure operation always reveals the state. An update may return the same result in every state, as a write does.
+    This is tested once per action, on sample states that the history's operations lead to.
     """
-    known, states = acknowledgements(forms.model), tuple(_states(forms))
+    known, states = acknowledgements(signatures.model), tuple(_states(signatures))
     by_action: dict[tuple[str, bool], bool] = {}
 
-    def tells(form: Form, *, pure: bool) -> bool:
-        if isinstance(form.result, Missing) or form.optional:
+    def reveals_state(signature: OpSignature, *, pure: bool) -> bool:
+        if isinstance(signature.result, Missing) or signature.optional:
             return False
-        if pure or known.get(form.call.action) is not None:
+        if pure or known.get(signature.call.action) is not None:
             return True
-        question = (form.call.action, form.result is None)
+        question = (signature.call.action, signature.result is None)
         if question not in by_action:
-            by_action[question] = not _is_constant(forms, form, states, is_acknowledged=form.call.action in known)
+            by_action[question] = not _is_constant(
+                signatures, signature, states, is_acknowledged=signature.call.action in known
+            )
         return by_action[question]
 
-    return np.array([tells(form, pure=pure) for form, pure in zip(forms, forms.pure, strict=True)], dtype=np.bool_)
-
-
-def _is_constant(forms: Forms, form: Form, states: Sequence[Any], *, is_acknowledged: bool) -> bool:
-    """Whether every state gives this answer, and the operation does not just read."""
-    if form.result is not None and same(form.result, form.call.argument):
-        return False
-    after = [(state, _answers(forms, state, form)) for state in states]
-    if not all(answers and all(same(answer, form.result) for answer in answers) for _, answers in after):
-        return False
-    return is_acknowledged or any(
-        identity(state) != identity(next(iter(outcomes(forms.model, state, form)))) for state in states
+    return np.array(
+        [reveals_state(signature, pure=pure) for signature, pure in zip(signatures, signatures.pure, strict=True)],
+        dtype=np.bool_,
     )
 
 
-def _answers(forms: Forms, state: Any, form: Form) -> list[Value]:
-    model = forms.model
+def _is_constant(
+    signatures: SignatureTable, signature: OpSignature, states: Sequence[Any], *, is_acknowledged: bool
+) -> bool:
+    """Return whether the operation is an update that gives the same result in all sample states."""
+    if signature.result is not None and same(signature.result, signature.call.argument):
+        return False
+    after = [(state, _results(signatures, state, signature)) for state in states]
+    if not all(results and all(same(result, signature.result) for result in results) for _, results in after):
+        return False
+    return is_acknowledged or any(
+        identity(state) != identity(next(iter(outcomes(signatures.model, state, signature)))) for state in states
+    )
+
+
+def _results(signatures: SignatureTable, state: Any, signature: OpSignature) -> list[Value]:
+    model = signatures.model
     if hasattr(model, "accepts"):
-        return [form.result for _ in model.accepts(state, form.call, form.result)]  # type: ignore[misc]
-    return [answer for _, answer in model.step(state, form.call)]
+        return [signature.result for _ in model.accepts(state, signature.call, signature.result)]  # type: ignore[misc]
+    return [result for _, result in model.step(state, signature.call)]
 
 
-def _states(forms: Forms) -> Iterator[Any]:
-    """The initial state, and those that the first operations lead to, one after the other."""
-    state = forms.model.initial()
+def _states(signatures: SignatureTable) -> Iterator[Any]:
+    """Yield the initial state, and the states reached by applying the first signatures in turn."""
+    state = signatures.model.initial()
     yield state
-    for form in islice(forms, FORMS_MAX):
-        after = list(outcomes(forms.model, state, Form(form.call, MISSING)))
+    for signature in islice(signatures, SAMPLE_SIGNATURES_MAX):
+        after = list(outcomes(signatures.model, state, OpSignature(signature.call, MISSING)))
         if after:
             state = after[-1]
             yield state
-        if hasattr(forms.model, "accepts"):
-            yield from outcomes(forms.model, state, form)  # what was answered is a part of the state
+        if hasattr(signatures.model, "accepts"):
+            yield from outcomes(signatures.model, state, signature)  # for such a model, the state depends on the result

@@ -1,4 +1,4 @@
-"""From a history to what the search works on: operations as numbers, shard by shard."""
+"""Conversion of a history to the input of the strategies: one subhistory of integer codes per object."""
 
 from __future__ import annotations
 
@@ -19,24 +19,20 @@ from ...histories.pairing import Pairing
 from ...histories.values import Value, identities
 from ...specs.model import Call, Model, Shift, acknowledgements, is_pure, is_shipped, member, model_name, shard_of
 from .monitors.values import place_of
-
-NEVER: Final = 2**63 - 1
-"""Where a pending operation ends."""
+from .subhistory import NEVER, Integers, Subhistory
 
 SUMS_MAX: Final = 32
-"""The states of an object of more sums are kept where their bytes are counted."""
-
-Integers = npt.NDArray[np.int64]
+"""Maximum number of sums in an object that is treated as sums. Larger states are stored where memory is tracked."""
 
 
-class Form(msgspec.Struct, frozen=True, gc=False):
-    """What was asked and what came of it; two operations of one form are interchangeable.
+class OpSignature(msgspec.Struct, frozen=True, gc=False):
+    """The call and the result of an operation. Operations with the same signature are interchangeable.
 
     Attributes:
-        call: what was asked.
-        result: the answer; MISSING while pending, which is any answer.
-        optional: whether it may as well have taken no effect, and nobody looks at its answer. So it is with one
-            that a crash cut off, and with one that may have come before the point where a search starts.
+        call: The call.
+        result: The result, or MISSING for a pending operation, which matches any result.
+        optional: Whether the operation may have had no effect, and its result is ignored. This applies to operations
+            interrupted by a crash, and to those that may precede the start of a search.
     """
 
     call: Call
@@ -44,170 +40,159 @@ class Form(msgspec.Struct, frozen=True, gc=False):
     optional: bool = False
 
 
-BARRIER: Final = Form(Call(""), MISSING)
-"""An operation that is never possible; what a search meets before it is what can happen before it."""
+BARRIER: Final = OpSignature(Call(""), MISSING)
+"""An operation that is never possible. A search gets stuck at it in every state that is reachable before it."""
 
 
-class Forms:
-    """The distinct forms of a history, numbered in the order in which they are met."""
+class SignatureTable:
+    """The distinct signatures of a history, numbered in order of first appearance."""
 
-    def __init__(self, model: Model[Any], distinct: Iterable[Form] = ()) -> None:
-        self.model, self._forms = model, [*distinct]
+    def __init__(self, model: Model[Any], distinct: Iterable[OpSignature] = ()) -> None:
+        self.model, self._signatures = model, [*distinct]
         rule = getattr(model, "is_pure", lambda *_: False)
-        self.pure = [form.result is not MISSING and bool(rule(form.call, form.result)) for form in self._forms]
+        self.pure = [
+            signature.result is not MISSING and bool(rule(signature.call, signature.result))
+            for signature in self._signatures
+        ]
         self._sums: list[tuple[list[Shift], bool, bool]] = []
 
     @cached_property
     def _codes(self) -> dict[Any, int]:
-        return {_key(form): code for code, form in enumerate(self._forms)}
+        return {_key(signature): code for code, signature in enumerate(self._signatures)}
 
     def __len__(self) -> int:
-        return len(self._forms)
+        return len(self._signatures)
 
-    def __getitem__(self, code: int) -> Form:
-        return self._forms[code]
+    def __getitem__(self, code: int) -> OpSignature:
+        return self._signatures[code]
 
-    def __iter__(self) -> Iterator[Form]:
-        return iter(self._forms)
+    def __iter__(self) -> Iterator[OpSignature]:
+        return iter(self._signatures)
 
-    def code(self, form: Form) -> int:
-        """The number of a form."""
-        code = self._codes.setdefault(_key(form), len(self._forms))
-        if code == len(self._forms):
-            self._forms.append(form)
-            self.pure.append(not isinstance(form.result, Missing) and is_pure(self.model, form.call, form.result))
+    def code(self, signature: OpSignature) -> int:
+        """Return the code of a signature, adding it if it is new."""
+        code = self._codes.setdefault(_key(signature), len(self._signatures))
+        if code == len(self._signatures):
+            self._signatures.append(signature)
+            self.pure.append(
+                not isinstance(signature.result, Missing) and is_pure(self.model, signature.call, signature.result)
+            )
         return code
 
     def as_sums(self) -> tuple[list[tuple[list[Shift], bool, bool]], int] | None:
-        """Of each form its shifts, whether it has any answer, and whether it is optional; and how many sums there are."""
-        shifts, new = member(self.model, "shifts"), self._forms[len(self._sums) :]
-        if shifts is None or not is_told_whole(self.model, new):
+        """Return (shifts, is pending, is optional) for each signature and the number of sums, or None if not sums."""
+        shifts, new = member(self.model, "shifts"), self._signatures[len(self._sums) :]
+        if shifts is None or not is_described_exactly(self.model, new):
             return None
-        self._sums += [([*shifts(form.call, form.result)], form.result is MISSING, form.optional) for form in new]
+        self._sums += [
+            ([*shifts(signature.call, signature.result)], signature.result is MISSING, signature.optional)
+            for signature in new
+        ]
         count = max(len(member(self.model, "sums")), 1)
         return (self._sums, count) if count <= SUMS_MAX else None
 
     def pending(self, code: int) -> int:
-        """The same call, with an unknown outcome."""
-        return self.code(Form(self._forms[code].call, MISSING))
+        """Return the code of the same call with an unknown result."""
+        return self.code(OpSignature(self._signatures[code].call, MISSING))
 
     def optional(self, code: int) -> int:
-        """The same call, of which nobody knows or cares whether it took effect."""
-        return self.code(Form(self._forms[code].call, MISSING, optional=True))
+        """Return the code of the same call as an optional operation."""
+        return self.code(OpSignature(self._signatures[code].call, MISSING, optional=True))
 
 
-def _key(form: Form) -> tuple[Any, ...]:
-    call = form.call
-    return call.action, identities((call.key, call.argument, form.result)), call.process, form.optional, form is BARRIER
+def _key(signature: OpSignature) -> tuple[Any, ...]:
+    call = signature.call
+    return (
+        call.action,
+        identities((call.key, call.argument, signature.result)),
+        call.process,
+        signature.optional,
+        signature is BARRIER,
+    )
 
 
-def is_told_whole(model: Model[Any], forms: Iterable[Form]) -> bool:
-    """Whether the touches, shifts or row of a model say all that it does. They take each acknowledgement for a usual one."""
+def is_described_exactly(model: Model[Any], signatures: Iterable[OpSignature]) -> bool:
+    """Return whether the model's touches, shifts or deque shape describe these operations exactly.
+
+    Those descriptions assume that every acknowledgment has its usual type.
+    """
     known = acknowledgements(model)
-    told = {(form.call.action, type(form.result)) for form in forms if form.result is not MISSING}
-    usual = hasattr(model, "accepts") or all(kind is type(known[action]) for action, kind in told if action in known)
+    result_types = {
+        (signature.call.action, type(signature.result)) for signature in signatures if signature.result is not MISSING
+    }
+    usual = hasattr(model, "accepts") or all(
+        kind is type(known[action]) for action, kind in result_types if action in known
+    )
     return usual and is_shipped(model) and getattr(model, "tells_all", True)
 
 
 @dataclass(frozen=True, slots=True)
-class Shard:
-    """The operations of one independent object in the order in which they began; those that failed are left out.
-
-    Attributes:
-        name: the object.
-        form: the code of each operation's form.
-        began, ended: their places in real-time order; NEVER where pending. No two places are the same.
-        invocation: the index of the event that began each.
-    """
-
-    name: Value
-    form: Integers
-    began: Integers
-    ended: Integers
-    invocation: Integers
-
-    def __len__(self) -> int:
-        return len(self.form)
-
-    def places(self, invocations: Integers) -> Integers:
-        """Where the operations stand that these events began."""
-        in_order = np.argsort(self.invocation, kind="stable")
-        return in_order[np.searchsorted(self.invocation, invocations, sorter=in_order)]
-
-    def only(self, chosen: Any) -> Shard:
-        """The chosen operations alone: a mask, or their places in ascending order."""
-        return Shard(self.name, self.form[chosen], self.began[chosen], self.ended[chosen], self.invocation[chosen])
-
-    def is_order(self, places: Integers, *, optional: Any = False) -> bool:
-        """Whether these keep real time, and are none twice, and every complete one that is not `optional`."""
-        often = np.bincount(places, minlength=len(self))
-        is_late = self.ended[places] < np.maximum.accumulate(self.began[places])
-        return not (
-            is_late.any() or np.any((often > 1) | ((often == 0) & (self.ended != NEVER) & np.logical_not(optional)))
-        )
-
-    @property
-    def pending(self) -> int:
-        """How many of them have no known outcome."""
-        return int(np.count_nonzero(self.ended == NEVER))
-
-
-@dataclass(frozen=True, slots=True)
 class Prepared:
-    """A history, held against a model.
+    """A history that is encoded for a model.
 
     Attributes:
-        model: the model, with what the header says about the start.
-        forms: what its operations ask and answer.
-        shards: the independent parts, in the order of their first operation.
-        failed: how many operations were left out because they certainly took no effect.
+        model: The model, with the initial state from the history's header.
+        signatures: The distinct signatures of the operations.
+        subhistories: One subhistory per independent object, in order of first operation.
+        failed: The number of operations that were dropped because they failed.
     """
 
     model: Model[Any]
-    forms: Forms
-    shards: tuple[Shard, ...]
+    signatures: SignatureTable
+    subhistories: tuple[Subhistory, ...]
     failed: int
 
+    @property
+    def counts(self) -> dict[str, int]:
+        """The counts for a verdict's evidence."""
+        return {
+            "shards": len(self.subhistories),
+            "pending": sum(subhistory.pending for subhistory in self.subhistories),
+            "failed": self.failed,
+            "operations": sum(map(len, self.subhistories)),
+        }
 
-def judged(history: History) -> History:
-    """The history that there is to judge: reads of null are no part of it where its header says that they saw nothing."""
+
+def without_unknown_reads(history: History) -> History:
+    """Return the history without its null reads, if the header says that they carry no information."""
     return history.without(history.nil_reads) if history.header.nil_read == "unknown" else history
 
 
 def prepare(history: History, model: Model[Any]) -> Prepared:
-    """The operations of clients as the search wants them.
+    """Encode the client operations of `history` for `model`.
 
     Raises:
-        UsageError: an action that the model does not understand.
-        MalformedHistory: an argument that the action does not take, an operation that must say its result and does not; or
-            no history at all.
+        UsageError: The model lacks an action of the history.
+        MalformedHistory: The history is invalid, an argument does not fit its action, or a required result is missing.
     """
     columns, pairing = history.columns, history.pairing
     if not len(pairing):
-        return Prepared(model, Forms(model), (), 0)
+        return Prepared(model, SignatureTable(model), (), 0)
     kind = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], columns.kind[pairing.completion])
     try:
-        forms, form = _forms_of(history, model, kind)
+        signatures, signature = _signatures_of(history, model, kind)
     except MalformedHistory:
         for operation in history.operations:
-            _must_fit(history, model, operation)
+            _validate_operation(history, model, operation)
         raise
-    kept = np.flatnonzero(kind != CODES[Kind.FAIL])
-    shards = _shards(pairing, columns.index, form, kept, forms)
-    return Prepared(model, forms, tuple(shards), failed=len(form) - len(kept))
+    selected = np.flatnonzero(kind != CODES[Kind.FAIL])
+    subhistories = _split(pairing, columns.index, signature, selected, signatures)
+    return Prepared(model, signatures, tuple(subhistories), failed=len(signature) - len(selected))
 
 
-def _forms_of(history: History, model: Model[Any], kind: Integers) -> tuple[Forms, Integers]:
-    """The forms, and the code of that of each operation. Objects are made for distinct ones only.
+def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple[SignatureTable, Integers]:
+    """Return the signature table and each operation's code. Python objects are created only for distinct signatures.
 
     Raises:
-        MalformedHistory: some operation does not fit the model; `_must_fit` tells which.
+        MalformedHistory: Some operation does not fit the model. `_validate_operation` finds out which.
     """
     columns, pairing, known = history.columns, history.pairing, acknowledgements(model)
     is_ok, action = kind == CODES[Kind.OK], columns.action[pairing.invocation]
-    answered = np.where(is_ok, columns.value[pairing.completion], ABSENT)
-    told = np.concatenate(([ABSENT], columns.key[pairing.invocation], columns.value[pairing.invocation], answered))
-    used, codes = numbered(told)  # a part of a history has the values of the whole
+    returned = np.where(is_ok, columns.value[pairing.completion], ABSENT)
+    value_codes = np.concatenate(
+        ([ABSENT], columns.key[pairing.invocation], columns.value[pairing.invocation], returned)
+    )
+    used, codes = numbered(value_codes)  # a part of a history shares the value table of the whole
     values = [MISSING, *map(columns.values.__getitem__, used[1:].tolist()), None, *known.values()]
     key, argument, result = np.split(codes[1:], 3)
     key[key == 0] = argument[argument == 0] = place_of(None, values)
@@ -229,13 +214,13 @@ def _forms_of(history: History, model: Model[Any], kind: Integers) -> tuple[Form
     if (examine := getattr(model, "examine", None)) is not None:
         for call in calls:
             examine(call)
-    return Forms(model, map(Form, calls, of(values, result), is_cut_off[first].tolist())), which
+    return SignatureTable(model, map(OpSignature, calls, of(values, result), is_cut_off[first].tolist())), which
 
 
-def _distinct(told: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
-    """Where each distinct row of these columns is met first, in that order; and for every row, which of them it is."""
-    rows = np.zeros(len(told[0]), dtype=np.int64)
-    for column in told:
+def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
+    """Return the first index of each distinct row in ascending order, and for each row the number of its distinct row."""
+    rows = np.zeros(len(columns[0]), dtype=np.int64)
+    for column in columns:
         size = int(column.max()) + 1
         if (int(rows.max()) + 1) * size > NEVER:
             _, rows = np.unique(rows, return_inverse=True)
@@ -245,24 +230,26 @@ def _distinct(told: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
     return first[in_order], which
 
 
-def _shards(pairing: Pairing, index: Integers, form: Integers, kept: Integers, forms: Forms) -> Iterator[Shard]:
-    """The operations that are kept, object by object, objects in the order of their first operation."""
-    shard_by_form = [shard_of(forms.model, each.call) for each in forms]
-    first, which = numbered(Table().codes(shard_by_form)[form[kept]])
-    rows = kept[sorted_by(which)]
+def _split(
+    pairing: Pairing, index: Integers, signature: Integers, selected: Integers, signatures: SignatureTable
+) -> Iterator[Subhistory]:
+    """Yield the selected operations grouped by object, in order of each object's first operation."""
+    object_by_signature = [shard_of(signatures.model, each.call) for each in signatures]
+    first, which = numbered(Table().codes(object_by_signature)[signature[selected]])
+    rows = selected[sorted_by(which)]
     ends = np.where(pairing.ended == ABSENT, NEVER, pairing.ended)
     bounds = np.cumsum(np.bincount(which, minlength=len(first)))[:-1]
-    for mine in np.split(rows, bounds) if len(rows) else ():
-        yield Shard(
-            shard_by_form[form[mine[0]]],
-            form=form[mine],
-            began=pairing.began[mine],
-            ended=ends[mine],
-            invocation=index[pairing.invocation[mine]],
+    for own in np.split(rows, bounds) if len(rows) else ():
+        yield Subhistory(
+            object_by_signature[signature[own[0]]],
+            signature=signature[own],
+            began=pairing.began[own],
+            ended=ends[own],
+            invocation=index[pairing.invocation[own]],
         )
 
 
-def _must_fit(history: History, model: Model[Any], operation: Operation) -> None:
+def _validate_operation(history: History, model: Model[Any], operation: Operation) -> None:
     if operation.action not in model.actions:
         raise UsageError(
             f"the model {model_name(model)} has no action {operation.action!r}, which process {operation.process} "
@@ -274,23 +261,23 @@ def _must_fit(history: History, model: Model[Any], operation: Operation) -> None
             examine(call_of(model, operation))
         except MalformedHistory as problem:
             raise problem.located(**history.where(operation.invocation)) from problem
-    answer_of(history, model, operation)
+    result_of(history, model, operation)
 
 
-def form_of(history: History, model: Model[Any], operation: Operation) -> Form:
-    """What an operation asked and answered."""
+def signature_of(history: History, model: Model[Any], operation: Operation) -> OpSignature:
+    """Return the signature of an operation."""
     is_cut_off = operation.is_pending and operation.ended is not None
-    return Form(call_of(model, operation), answer_of(history, model, operation), is_cut_off)
+    return OpSignature(call_of(model, operation), result_of(history, model, operation), is_cut_off)
 
 
 def call_of(model: Model[Any], operation: Operation) -> Call:
-    """What an operation asked, as the model wants to hear it."""
+    """Return the call of an operation, including its process if the model needs that."""
     process = operation.process if getattr(model, "by_process", False) else None
     return Call(operation.action, operation.key, operation.argument, process)
 
 
-def answer_of(history: History, model: Model[Any], operation: Operation) -> Value | Missing:
-    """What an operation answered, an acknowledgement included; MISSING unless it is ok."""
+def result_of(history: History, model: Model[Any], operation: Operation) -> Value | Missing:
+    """Return an operation's result, with an implicit acknowledgment filled in, or MISSING if it is not ok."""
     if operation.outcome is not Kind.OK:
         return MISSING
     known = acknowledgements(model)
@@ -298,9 +285,9 @@ def answer_of(history: History, model: Model[Any], operation: Operation) -> Valu
         return known[operation.action]
     if isinstance(operation.result, Missing) and operation.completion is not None:
         raise MalformedHistory(
-            f"an ok {operation.action} of process {operation.process} must say what it answered",
+            f"an ok {operation.action} of process {operation.process} must have a result",
             field="value",
-            hint="Write null where it found nothing, or info where the answer is not known",
+            hint="Write null if it found nothing, or use info if the result is unknown",
             **history.where(operation.completion),
         )
     return operation.result

@@ -1,4 +1,4 @@
-"""A linearization, and the linear-time proof that it is one. It shares nothing with the search."""
+"""Linearization witnesses and their linear-time checker, which shares no logic with the search."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from ...histories.history import History
 from ...histories.values import Value, identity, same
 from ...specs.model import Call, Model, acknowledgements, shard_of, started
 from ..reads_from.traced import Outside
-from .outside import OutsideValues, is_cell, suggested, values_of
-from .prepare import judged
+from .assumptions import OutsideValues, is_cell, suggested_starts, values_of
+from .prepare import without_unknown_reads
 
 
 class Witness(Sequence[Operation]):
-    """The operations of a history in an order that explains every answer, one object after the other.
+    """A linearization: the operations of a history in an order that explains every result, object by object.
 
-    Pending operations are in it where they took effect, and are not where they did not.
+    A pending operation is included only if it took effect.
 
     Attributes:
-        history: what it is a witness for.
-        orders: by object: the indices of the invocations, in the order in which the operations took effect.
-        outside: what the history does not hold, and the order may rest on.
+        history: The history that it linearizes.
+        orders: For each object, its name and the invocation indices in linearization order.
+        outside: What the history may omit. The order may depend on it.
     """
 
     def __init__(
@@ -42,7 +42,7 @@ class Witness(Sequence[Operation]):
         return sum(len(order) for _, order in self.orders)
 
     def __getitem__(self, at: Any) -> Any:
-        """The operation at a place, or the tuple of those in a slice."""
+        """Return the operation at an index, or a tuple of operations for a slice."""
         return tuple(self)[at]
 
     def __iter__(self) -> Iterator[Operation]:
@@ -50,47 +50,47 @@ class Witness(Sequence[Operation]):
         return (begun_at[index] for _, order in self.orders for index in order.tolist())
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Witness) and self._told() == other._told()
+        return isinstance(other, Witness) and self._key() == other._key()
 
     def __hash__(self) -> int:
-        return hash(self._told())
+        return hash(self._key())
 
     def __repr__(self) -> str:
         return f"Witness({len(self)} operations on {len(self.orders)} objects)"
 
-    def _told(self) -> tuple[Any, ...]:
+    def _key(self) -> tuple[Any, ...]:
         return tuple((identity(name), order.tobytes()) for name, order in self.orders)
 
 
 def is_a_linearization(witness: Witness, history: History, model: Model[Any]) -> bool:
-    """Whether the witness explains the history; `fault_in` says why not."""
+    """Return whether `witness` is a linearization of `history`. `find_witness_error` gives the reason if it is not."""
     return fault_in(witness, history, model) is None
 
 
 def fault_in(witness: Witness, history: History, model: Model[Any]) -> str | None:
-    """Why the witness does not explain the history, or None where it does, in time linear in its length.
+    """Return the reason why `witness` is not a linearization of `history`, or None if it is one.
 
-    It does when it holds every complete operation once and every pending one at most once, object by object, each
-    possible by the model where it stands, and none after an operation that began only when it had ended.
+    A valid witness contains each completed operation exactly once and each pending operation at most once. For each
+    object it must also respect real-time order and be accepted by `model`. The check takes linear time.
     """
-    model, history = started(model, history), judged(history)
+    model, history = started(model, history), without_unknown_reads(history)
     orders = {identity(name): order.tolist() for name, order in witness.orders}
     if len(orders) < len(witness.orders):
-        return "an object is in it twice"
-    for shard, operations in _by_shard(history, model).items():
-        fault = _fault(orders.pop(shard, []), operations, model, witness.outside)
-        if fault is not None:
-            return fault
+        return "an object appears twice"
+    for subhistory, operations in _by_object(history, model).items():
+        error = _find_order_error(orders.pop(subhistory, []), operations, model, witness.outside)
+        if error is not None:
+            return error
     return f"it orders objects that the history does not have: {sorted(map(str, orders))}" if orders else None
 
 
-def _by_shard(history: History, model: Model[Any]) -> Mapping[Any, dict[int, Operation]]:
-    shards: dict[Any, dict[int, Operation]] = {}
+def _by_object(history: History, model: Model[Any]) -> Mapping[Any, dict[int, Operation]]:
+    subhistories: dict[Any, dict[int, Operation]] = {}
     for operation in history.operations:
         if operation.outcome is not Kind.FAIL:
-            shard = identity(shard_of(model, _call(model, operation)))
-            shards.setdefault(shard, {})[operation.invocation] = operation
-    return shards
+            subhistory = identity(shard_of(model, _call(model, operation)))
+            subhistories.setdefault(subhistory, {})[operation.invocation] = operation
+    return subhistories
 
 
 def _call(model: Model[Any], operation: Operation) -> Call:
@@ -98,57 +98,59 @@ def _call(model: Model[Any], operation: Operation) -> Call:
     return Call(operation.action, operation.key, operation.argument, process)
 
 
-def _fault(order: list[int], operations: Mapping[int, Operation], model: Model[Any], outside: Outside) -> str | None:
+def _find_order_error(
+    order: list[int], operations: Mapping[int, Operation], model: Model[Any], outside: Outside
+) -> str | None:
     placed = set(order)
     if len(placed) < len(order):
-        return "an operation is in it twice"
+        return "an operation appears twice"
     for index, operation in operations.items():
         if not operation.is_pending and index not in placed:
             return f"it leaves out {operation}"
     states: dict[Any, Any] = {identity(model.initial()): model.initial()}
     values: OutsideValues | None = None
     if outside != "nothing" and is_cell(model):
-        values = values_of(model, [(_call(model, each), _answer(model, each)) for each in operations.values()])
+        values = values_of(model, [(_call(model, each), _result(model, each)) for each in operations.values()])
         states.update(values.starts)
     elif outside != "nothing":
         by_end = sorted(operations.values(), key=lambda each: inf if each.ended is None else each.ended)
-        told = [(_call(model, each), _answer(model, each)) for each in by_end]
-        states.update((identity(state), state) for state in suggested(model, told))
+        calls = [(_call(model, each), _result(model, each)) for each in by_end]
+        states.update((identity(state), state) for state in suggested_starts(model, calls))
     latest: Operation | None = None
     for index in order:
         if index not in operations:
-            return f"event {index} begins no operation of this object"
+            return f"event {index} is not an invocation on this object"
         operation = operations[index]
         if latest is not None and operation.precedes(latest):
-            return f"{operation} had ended before {latest} began"
+            return f"{operation} completed before {latest} was invoked"
         if latest is None or latest.began < operation.began:
             latest = operation
         if values is not None and outside == "anything":
-            written = values.before(model, _call(model, operation), _answer(model, operation))
+            written = values.before(model, _call(model, operation), _result(model, operation))
             states.update((identity(value), value) for value in written)
         is_cut_off = operation.is_pending and operation.ended is not None
         states = (states if is_cut_off else {}) | _after(states, operation, model)
         if not states:
-            return f"{operation} is not possible where it stands"
+            return f"{operation} is not possible at its position"
     return None
 
 
-def _answer(model: Model[Any], operation: Operation) -> Any:
+def _result(model: Model[Any], operation: Operation) -> Any:
     known = acknowledgements(model)
     is_silent = operation.outcome is Kind.OK and operation.action in known and repeats(operation)
     return known[operation.action] if is_silent else operation.result
 
 
 def _after(states: Mapping[Any, Any], operation: Operation, model: Model[Any]) -> dict[Any, Any]:
-    """Every state that the operation may leave, by identity."""
-    call, answers = _call(model, operation), _answer(model, operation)
+    """Return the possible next states, keyed by identity."""
+    call, result = _call(model, operation), _result(model, operation)
     if hasattr(model, "accepts"):
-        reached = [after for state in states.values() for after in model.accepts(state, call, answers)]
+        reached = [after for state in states.values() for after in model.accepts(state, call, result)]
     else:
         reached = [
             after
             for state in states.values()
-            for after, answer in model.step(state, call)
-            if operation.is_pending or same(answer, answers)
+            for after, returned in model.step(state, call)
+            if operation.is_pending or same(returned, result)
         ]
     return {identity(state): state for state in reached}

@@ -6,7 +6,7 @@ from upheld import Consistent, Refuted, Undecided, Upheld, UsageError, check_lin
 from upheld.checkers import assess as room
 from upheld.checkers.assess import assess
 from upheld.checkers.linearizability import Linearizable
-from upheld.checkers.linearizability.check import glance
+from upheld.checkers.linearizability.portfolio import quick_step_limit
 from upheld.histories.history import Header
 from upheld.histories.values import Map
 from upheld.specs.consistency.lattice import Contradiction
@@ -80,7 +80,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
     found = assess(BACKWARDS)
     assert isinstance(found.verdict, Refuted)
     assert found.answers[0].implied_by
-    assert budgets == [glance(BACKWARDS)]
+    assert budgets == [quick_step_limit(BACKWARDS)]
 
 
 def test_a_time_limit_keeps_what_was_found_before_it(monkeypatch):

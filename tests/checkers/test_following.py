@@ -47,7 +47,7 @@ def test_it_keeps_few_operations_however_many_have_passed(model, format_, tmp_pa
     with Follower(window=400) as follower:
         assert not any(map(follower.add_lines, (tmp_path / "long").read_bytes().splitlines(keepends=True)))
         verdict = follower.verdict()
-        assert (word(verdict), verdict.operations, verdict.method) == ("upheld", 3_000, "following it")
+        assert (word(verdict), verdict.operations, verdict.method) == ("upheld", 3_000, "online checking")
         assert follower.kept < 200
 
 

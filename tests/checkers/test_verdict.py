@@ -49,3 +49,13 @@ def test_one_doubt_leaves_it_open() -> None:
     verdict = all_of(ElectionSafety(), doubts)(evidence)
     assert isinstance(verdict, Undecided)
     assert verdict.reason == "doubter: the steps ran out"
+
+
+OLD_NAME = "story"
+
+
+def test_story_is_an_alias_of_explanation() -> None:
+    anomaly = Anomaly("lost", ("a",))
+    assert anomaly == Anomaly("lost", **{OLD_NAME: ("a",)}) == Anomaly("lost", explanation=("a",))
+    assert anomaly.explanation == getattr(anomaly, OLD_NAME) == ("a",)
+    assert replace(anomaly, **{OLD_NAME: ("b",)}) == replace(anomaly, explanation=("b",)) == Anomaly("lost", ("b",))

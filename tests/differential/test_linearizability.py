@@ -16,7 +16,8 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, fault_in, reduce
+from upheld.checkers.linearizability import Linearizable, fault_in
+from upheld.checkers.linearizability.explain import shrink as reduce
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
 from upheld.histories.event import MISSING, Event, Kind, Operation
 from upheld.histories.history import History

@@ -11,17 +11,19 @@ import os
 from collections import Counter as Tally
 from random import Random
 
-import numpy as np
 import pytest
+from msgspec.structs import replace
 
 from upheld import check_linearizability, native, read_history
-from upheld.checkers.linearizability import Linearizable, bounds
-from upheld.checkers.linearizability.beam.evictions import order_of, timetable_of
-from upheld.checkers.linearizability.conditions import under
-from upheld.checkers.linearizability.engine import engine_for
+from upheld.checkers.linearizability import Linearizable, bounds, progress
+from upheld.checkers.linearizability.beam.strategy import find_cache_order, find_sums_orders
+from upheld.checkers.linearizability.conditions import check_condition
+from upheld.checkers.linearizability.facts import facts_of
+from upheld.checkers.linearizability.portfolio import SEARCH_STRATEGIES, Options, Run
 from upheld.checkers.linearizability.prepare import prepare
-from upheld.checkers.linearizability.repair import counter_example, facts_of
-from upheld.checkers.linearizability.shortcuts import attempts, searched
+from upheld.checkers.linearizability.repair import repair_orders
+from upheld.checkers.linearizability.repair.counterexample import extend_proof
+from upheld.checkers.linearizability.search.backend import select_backend
 from upheld.checkers.linearizability.witness import Witness, fault_in
 from upheld.checkers.verdict import Refuted, Upheld, word
 from upheld.histories.event import Kind
@@ -64,22 +66,24 @@ def history_of(name, model, rng):
 def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(name, monkeypatch) -> None:
     kind = name.split()[0]
     model, met = MODELS[kind](STARTS.get(name, WORKLOADS[kind].initial)), Tally()
-    monkeypatch.setattr(attempts, "FEW", 0)
-    monkeypatch.setattr(attempts, "SOME", 0)
-    monkeypatch.setattr(attempts, "_short", lambda shard: len(shard) // 2 + 1)
+    monkeypatch.setattr(progress, "EXPLAIN_OPERATIONS_MAX", 0)
+    monkeypatch.setattr(progress, "SHORT_OPERATIONS_MAX", 0)
+    monkeypatch.setattr(progress, "_short_step_limit", lambda subhistory: len(subhistory) // 2 + 1)
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))
         case = prepare(history, started(model, history))
-        plain = engine_for(case, None).search(case.shards)
-        found = searched(case, engine_for(case, None), None, one_refutes=False)
+        plain = select_backend(case, None).search(case.subhistories)
+        options = Options(outside="start")  # so that one refuted object does not end the run
+        found = Run(history, case.model, options, None).execute(SEARCH_STRATEGIES).results
         assert [each.refuted for each in found] == [each.refuted for each in plain], seed
         if all(each.order is not None for each in found):
             orders = [
-                (shard.name, shard.invocation[[*each.order]]) for shard, each in zip(case.shards, found, strict=True)
+                (subhistory.name, subhistory.invocation[[*each.order]])
+                for subhistory, each in zip(case.subhistories, found, strict=True)
             ]
             assert fault_in(Witness(history, orders), history, model) is None, seed
             met["upheld"] += 1
-        elif any(each.stretch for each in found):
+        elif any(each.segment for each in found):
             told = Linearizable(model).check(history).anomaly
             assert isinstance(Linearizable(model, explains=False).check(told.history), Refuted), seed
             met["refuted by a stretch"] += 1
@@ -95,10 +99,10 @@ def test_so_it_does_where_the_beginning_is_cut_off_or_crashes_end_operations(nam
     histories = [each.without(each.operations[: 2 * ("outside" in asked)]) for each in histories]
 
     def words():
-        return [word(under(asked.get("condition", "durable"), checker, history)) for history in histories]
+        return [word(check_condition(asked.get("condition", "durable"), checker, history)) for history in histories]
 
     plain = words()
-    monkeypatch.setattr(attempts, "_short", lambda shard: len(shard) // 2 + 1)
+    monkeypatch.setattr(progress, "_short_step_limit", lambda subhistory: len(subhistory) // 2 + 1)
     assert words() == plain
 
 
@@ -120,16 +124,20 @@ CROWDED = [
 def repaired(history, model):
     """Of each shard, after it was seen that the engines agree, and that an order is one by the model."""
     case = prepare(history, started(model, history))
-    facts = facts_of(case.model, [*case.forms], "nothing")
-    if not all(facts.apply_to(shard.form) for shard in case.shards):
+    facts = facts_of(case.model, [*case.signatures], "nothing")
+    if not all(facts.apply_to(subhistory.signature) for subhistory in case.subhistories):
         return case, facts, []
-    asked = [(shard, 100_000) for shard in case.shards]
-    found = engine_for(case, "pure").repair(facts, asked)
+    asked = [(subhistory, 100_000) for subhistory in case.subhistories]
+    found = repair_orders(None, facts, asked)
     assert [
-        each._replace(order=[*each.order]) for each in engine_for(case, native.ENGINE).repair(facts, asked)
-    ] == found
-    if facts.is_exact and all(each.stuck is None for each in found):
-        orders = [(shard.name, shard.invocation[each.order]) for shard, each in zip(case.shards, found, strict=True)]
+        replace(each, prefix=[*each.prefix]) if each.order is None else replace(each, order=[*each.order], prefix=[])
+        for each in repair_orders(native.core, facts, asked)
+    ] == [replace(each, prefix=[*each.prefix]) for each in found]
+    if facts.is_exact and all(each.stuck_at is None for each in found):
+        orders = [
+            (subhistory.name, subhistory.invocation[each.order])
+            for subhistory, each in zip(case.subhistories, found, strict=True)
+        ]
         assert fault_in(Witness(history, orders), history, model) is None
     return case, facts, found
 
@@ -147,11 +155,13 @@ def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_searc
     model = ElementSet((1, 2), tells=True) if name == "set that tells" else model
     for seed in range(HISTORIES):
         case, facts, found = repaired(history_of(name, model, Random(seed)), model)
-        for shard, each in zip(case.shards, found, strict=False):
-            met["order" if each.stuck is None else "proof" if each.proof else "nothing"] += 1
-            if each.stuck is not None:
-                part = counter_example(shard, facts, each)
-                searched = engine_for(case, None).search([shard, shard.only(part)] if part else [shard])
+        for subhistory, each in zip(case.subhistories, found, strict=False):
+            met["order" if each.stuck_at is None else "proof" if each.proof else "nothing"] += 1
+            if each.stuck_at is not None:
+                part = extend_proof(subhistory, facts, each)
+                searched = select_backend(case, None).search(
+                    [subhistory, subhistory.only(part)] if part else [subhistory]
+                )
                 assert all(one.refuted for one in searched), seed
     assert met.keys() >= {"order", "proof"}
     assert not met["nothing"] or name == "lru-cache"  # that a key is gone too early is left to the search
@@ -162,7 +172,7 @@ def test_the_engines_take_the_same_steps_among_many_clients_of_which_some_hear_n
     for seed in range(LONG):
         history = generated(tmp_path, **order, operations=400, processes=16, pending=0.2, seed=seed)
         for each in repaired(history, MODELS[order["model"]]())[2]:
-            assert each.stuck is None or (order is CACHE and not each.proof)  # a cache may take more steps
+            assert each.stuck_at is None or (order is CACHE and not each.proof)  # a cache may take more steps
 
 
 @pytest.mark.parametrize("takes", [["pop_front"], ["pop_back"], ["pop_front", "pop_back"]], ids=" ".join)
@@ -173,8 +183,8 @@ def test_a_row_that_grows_long_has_its_order(takes) -> None:
         calls = [add if rng.random() * 300 > at else Call(rng.choice(takes)) for at, add in enumerate(adds)]
         endings = [rng.choice((*[Kind.OK] * 20, Kind.INFO)) for _ in calls]
         uses = [Use(call, *rng.choices(range(5), k=3), end, True, 0) for call, end in zip(calls, endings, strict=True)]
-        ((_, _, stuck, _),) = repaired(Execution(model, uses, 5).history(None), model)[2]
-        assert stuck is None
+        (result,) = repaired(Execution(model, uses, 5).history(None), model)[2]
+        assert result.stuck_at is None
 
 
 @pytest.mark.parametrize("order", CROWDED, ids=lambda order: order["model"])
@@ -187,7 +197,7 @@ def test_64_clients_are_decided_and_what_is_wrong_is_told_in_a_few_operations(or
     assert len(verdict.anomaly.operations) <= 4
 
 
-@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
 @pytest.mark.parametrize("values", [50, 1_000])
 @pytest.mark.parametrize("name", ["cas-register", "kv"])
 def test_values_that_come_again_do_not_lure_a_repair_to_lost_operations_far_away(name, values, tmp_path) -> None:
@@ -202,7 +212,7 @@ def test_the_engines_take_the_same_steps_where_lost_operations_far_away_might_he
         assert not any(each.proof for each in repaired(history, MODELS[name]())[2]), seed
 
 
-@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
 def test_an_append_that_nobody_answered_is_mended_where_it_was_seen_however_long_ago(tmp_path) -> None:
     history = generated(tmp_path, model="kv", operations=50_000, processes=64, pending=0.2)
     assert isinstance(Linearizable().check(history), Upheld)
@@ -213,30 +223,34 @@ def test_sums_are_searched_in_the_same_steps_by_both_engines(name) -> None:
     model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
     for seed in range(HISTORIES):
         case = prepare(history_of(name, model, Random(seed)), model)
-        one, other = (engine_for(case, engine).search(case.shards) for engine in ("pure", native.ENGINE))
-        assert [(each.steps, each.stuck) for each in one] == [(each.steps, each.stuck) for each in other], seed
+        one, other = (select_backend(case, engine).search(case.subhistories) for engine in ("pure", native.ENGINE))
+        assert [(each.steps, each.stuck_at) for each in one] == [(each.steps, each.stuck_at) for each in other], seed
 
 
-def swept_sums(history, model, steps_max):
-    """Of each shard whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
+needs_core = pytest.mark.skipif(native.core is None, reason="the beam search is in the Rust core only")
+
+
+def beam_sums(history, model, steps_max):
+    """Return whether the beam search found an order for each subhistory, and check the orders with the witness checker."""
     case = prepare(history, started(model, history))
-    asked = [(shard, steps_max) for shard in case.shards]
-    one, other = (engine_for(case, name).sweep_sums(asked) for name in ("pure", native.ENGINE))
-    assert [(deeds.tolist(), *rest) for deeds, *rest in one] == [(deeds.tolist(), *rest) for deeds, *rest in other]
-    if all(each.stuck is None for each in one):
-        orders = [(shard.name, shard.invocation[each.deeds]) for shard, each in zip(case.shards, one, strict=True)]
-        assert fault_in(Witness(history, orders), history, model) is None
-    return [each.stuck is None for each in one]
+    found = find_sums_orders(native.core, case.signatures, [(each, steps_max) for each in case.subhistories])
+    assert not any(each.refuted for each in found)
+    for part, each in zip(case.subhistories, found, strict=True):
+        if each.order is not None:
+            own = history.only(one for one in history.operations if one.invocation in part.invocation)
+            assert fault_in(Witness(own, [(part.name, part.invocation[each.order])]), own, model) is None
+    return [each.order is not None for each in found]
 
 
+@needs_core
 @pytest.mark.parametrize("name", SUMS)
 def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name) -> None:
     model, met = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial)), set()
     for seed in range(HISTORIES):
         history = history_of(name, model, Random(seed))
         case = prepare(history, model)
-        plain = engine_for(case, None).search(case.shards)
-        found = swept_sums(history, model, 2_000)
+        plain = select_backend(case, None).search(case.subhistories)
+        found = beam_sums(history, model, 2_000)
         assert found == [not each.refuted for each in plain], seed
         met.update(found)
     assert met == {True, False}
@@ -245,14 +259,15 @@ def test_the_beam_finds_the_order_of_small_sums_that_have_one_and_no_other(name)
 @pytest.mark.parametrize(
     ("name", "clients", "pending"), [("counter", 32, 0.05), ("counter", 8, 0.3), ("bank", 12, 0.1)]
 )
-def test_the_engines_take_the_same_steps_in_crowded_sums(name, clients, pending, tmp_path) -> None:
+@needs_core
+def test_the_beam_finds_valid_orders_of_crowded_sums(name, clients, pending, tmp_path) -> None:
     asked = {"model": name, "operations": 300, "processes": clients, "pending": pending}
     histories = (generated(tmp_path, **asked, seed=seed) for seed in range(1 + LONG // 10))
-    found = [all(swept_sums(history, MODELS[name](), 1_000_000)) for history in histories]
+    found = [all(beam_sums(history, MODELS[name](), 1_000_000)) for history in histories]
     assert sum(found) >= 0.75 * len(found)
 
 
-@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
 @pytest.mark.parametrize(
     ("name", "clients", "pending"), [("counter", 20, 0.05), ("counter", 16, 0.2), ("bank", 8, 0.2)]
 )
@@ -264,49 +279,48 @@ def test_right_sums_of_many_clients_are_upheld(name, clients, pending, tmp_path)
 
 
 def test_sums_beyond_64_bits_are_left_to_the_search(monkeypatch) -> None:
-    monkeypatch.setattr(attempts, "_short", lambda _: 1)
+    monkeypatch.setattr(progress, "_short_step_limit", lambda _: 1)
     history = parse(f"0 invoke add {2**70}\n1 invoke add 3\n0 ok add\n1 ok add\n0 invoke read\n0 ok read {2**70 + 3}")
     assert isinstance(Linearizable("counter").check(history), Upheld)
 
 
-def swept(history, model, steps_max):
-    """Whether the beam found an order, after it was seen that the engines agree, and that it is one by the model."""
+def beam_cache(history, model, steps_max):
+    """Return whether the beam search found an order, and check the order with the witness checker."""
     case = prepare(history, started(model, history))
-    facts, (shard,) = facts_of(case.model, [*case.forms], "nothing"), case.shards
-    (roomy,) = engine_for(case, None).repair(facts.without_room(), [(shard, 100_000)])
-    if roomy.stuck is not None:
+    facts, (subhistory,) = facts_of(case.model, [*case.signatures], "nothing"), case.subhistories
+    (relaxed,) = repair_orders(native.core, facts.without_evictions(), [(subhistory, 100_000)])
+    if relaxed.order is None:
         return False
-    timetable = timetable_of(shard, facts, np.asarray(roomy.order, dtype=int))
-    one, other = (
-        engine_for(case, name).sweep_cache(timetable, facts.room, steps_max) for name in ("pure", native.ENGINE)
-    )
-    assert (one.deeds.tolist(), one.steps, one.stuck) == (other.deeds.tolist(), other.steps, other.stuck)
-    if one.stuck is None:
-        order = shard.invocation[order_of(timetable, facts.room, one.deeds)]
-        assert fault_in(Witness(history, [(shard.name, order)]), history, model) is None
-    return one.stuck is None
+    result = find_cache_order(native.core, subhistory, facts, relaxed.order, steps_max)
+    assert not result.refuted
+    if result.order is not None:
+        order = subhistory.invocation[result.order]
+        assert fault_in(Witness(history, [(subhistory.name, order)]), history, model) is None
+    return result.order is not None
 
 
+@needs_core
 @pytest.mark.parametrize("room", [1, 2])
-def test_the_beam_finds_the_order_of_a_small_cache_that_has_one_and_no_other(room) -> None:
-    model, met = MODELS["lru-cache"](room), set()
+def test_the_beam_finds_the_order_of_a_small_cache_that_has_one_and_no_other(capacity) -> None:
+    model, met = MODELS["lru-cache"](capacity), set()
     for seed in range(HISTORIES):
         history = history_of("lru-cache", model, Random(seed))
         case, values = prepare(history, model), [each.argument for each in history.operations if each.action == "put"]
-        is_found, (plain,) = swept(history, model, 1_000), engine_for(case, None).search(case.shards)
+        is_found, (plain,) = beam_cache(history, model, 1_000), select_backend(case, None).search(case.subhistories)
         assert is_found != plain.refuted or (not is_found and len({*values}) < len(values)), seed
         met.add(is_found)
     assert met == {True, False}
 
 
 @pytest.mark.parametrize(("keys", "clients", "pending"), [(8, 16, 0), (8, 64, 0.05), (200, 16, 0.2)])
-def test_the_engines_take_the_same_steps_in_a_crowded_cache(keys, clients, pending, tmp_path) -> None:
+@needs_core
+def test_the_beam_finds_a_valid_order_of_a_crowded_cache(keys, clients, pending, tmp_path) -> None:
     for seed in range(LONG):
         asked = {**CACHE, "keys": keys, "operations": 300, "processes": clients, "pending": pending, "seed": seed}
-        assert swept(generated(tmp_path, **asked), MODELS["lru-cache"](), 10_000_000), seed
+        assert beam_cache(generated(tmp_path, **asked), MODELS["lru-cache"](), 10_000_000), seed
 
 
-@pytest.mark.skipif(native.core is None, reason="too long for the twin")
+@pytest.mark.skipif(native.core is None, reason="too slow without the Rust core")
 @pytest.mark.parametrize(("size", "clients", "pending"), [(4, 16, 0), (4, 64, 0), (4, 64, 0.05), (16, 4, 0.2)])
 def test_a_right_cache_of_many_clients_is_upheld(size, clients, pending, tmp_path) -> None:
     asked = {"size": size, "keys": 2 * size, "operations": 3_000, "processes": clients, "pending": pending}
@@ -337,16 +351,16 @@ def test_keys_that_are_decided_side_by_side_have_the_same_verdict(anomaly, tmp_p
 @pytest.mark.parametrize("name", ["bank", "counter"])
 def test_a_sum_that_is_out_of_bounds_refutes_where_no_search_comes_to_an_end(name, tmp_path) -> None:
     crowded = generated(tmp_path, model=name, processes=64, pending=0.2, anomaly="stale-read")
-    assert Linearizable(steps_max=1_000).check(crowded).method == "the bounds of a sum"
+    assert Linearizable(steps_max=1_000).check(crowded).method == "bounds on a sum"
 
 
 @pytest.mark.parametrize("name", SUMS)
 def test_a_sum_is_out_of_bounds_only_where_the_search_finds_no_order(name, monkeypatch) -> None:
-    monkeypatch.setattr(bounds, "SOME", 0)
+    monkeypatch.setattr(bounds, "SHORT_OPERATIONS_MAX", 0)
     model = MODELS[name](STARTS_OF_SUMS.get(name, WORKLOADS[name].initial))
     cases = [prepare(history_of(name, model, Random(seed)), model) for seed in range(HISTORIES)]
-    found = [(case, wrong) for case in cases if (wrong := bounds.out_of_bounds(case))]
+    found = [(case, wrong) for case in cases if (wrong := bounds.find_violation(case))]
     assert found
     for case, wrong in found:
-        assert any(each.refuted for each in engine_for(case, None).search(case.shards))
+        assert any(each.refuted for each in select_backend(case, None).search(case.subhistories))
         assert wrong.sign * (wrong.shown - wrong.known) > wrong.helping - wrong.hindering

@@ -1,6 +1,9 @@
-"""Orders among more clients than a search or a repair can take. A sweep finds orders, and refutes nothing.
+"""Beam search for sums (counters, banks) and LRU caches. It can find a linearization, but cannot refute.
 
-A *guess* is what the object may hold after some operations. Those with the least *risk* are carried through the history: a beam search.
-Where none is left, it goes back, and carries more. The weights of the risks were tuned on generated histories; a poor one may leave a
-history undecided, and never makes a verdict wrong.
+The algorithm is implemented and documented in the Rust core (`native/src/beam/`). This package prepares its input and
+confirms its output. Without the core, the beam search is skipped.
 """
+
+from .strategy import missing_core_hint, search_cache, search_sums
+
+__all__ = ("missing_core_hint", "search_cache", "search_sums")

@@ -1,19 +1,19 @@
-"""Linearizability without a search, for objects whose answers tell what came after what.
+"""Monitors: specialized linearizability algorithms for objects whose results reveal the order of operations.
 
-Each algorithm has a module of its name here, which is the definition of the one in `native/src/monitors/`: both find the same
-order, the same core, or leave the same histories open. Such a module has
+Each monitor is a module here, and is the reference for its Rust version in `native/src/monitors/`. Both return the same
+order or the same core, and leave the same histories undecided. A monitor module defines:
 
-- `METHOD`: how it decides, in words for whoever reads the verdict;
-- `DEEDS`: what can be done to its object, by the words that a model uses in `acts_as`; see `operations.Deed`;
-- `RULE`, where a core is no history by itself: what it breaks, in words;
-- `ADDS_UP`, where an answer rests on all that was done before, so that a few operations alone would tell another story;
-- `decide(operations)`: an `Order`, a `Core`, or None where it does not apply.
+- `METHOD`: a description of the algorithm, for the verdict.
+- `OP_KINDS`: the operations of its object, keyed by the names that a model uses in `acts_as`. See `operations.OpKind`.
+- `RULE`: a description of the violated rule, if a core is not a self-contained history.
+- `ADDS_UP`: true if a result depends on all earlier operations, so that a small core would be misleading by itself.
+- `decide(operations)`: returns a `Linearization`, a `Core`, or None if the monitor does not apply.
 
-It stands in the table `ALGORITHMS`, likewise the native one in `native/src/monitors/mod.rs`, and `native/difftest/` holds that one against
-brute force.
+Monitors are registered in `ALGORITHMS` and in `native/src/monitors/mod.rs`. `native/difftest/` tests the Rust versions
+against brute force.
 """
 
 from .algorithms import ALGORITHMS
-from .settled import Settled, settled
+from .settled import MonitorRun, settled
 
-__all__ = ["ALGORITHMS", "Settled", "settled"]
+__all__ = ["ALGORITHMS", "MonitorRun", "settled"]

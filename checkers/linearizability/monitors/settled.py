@@ -1,4 +1,4 @@
-"""What is decided about a history without a search, and what is left to it."""
+"""Running the monitor of a model on a history, and mapping its results back to operations and events."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from ....histories.columns import ABSENT
 from ....histories.history import History
 from ....histories.values import Value
 from ....specs.model import Model, acts_as
+from ..result import NOT_RUN, SMALL_COUNTEREXAMPLE_MAX, StrategyResult
 from . import natively, pure
 from .algorithms import ALGORITHMS
 from .origins import with_elements, with_origins
@@ -25,100 +26,105 @@ Integers = npt.NDArray[np.int64]
 Chosen = npt.NDArray[np.bool_]
 
 FEW: Final = 200
-"""So many operations are looked at together, to tell what should have been answered."""
-
-HANDFUL: Final = 12
-"""So many, where none of them can be left out of that."""
+"""A refuted object with at most this many operations is searched in full, to find the result that was expected."""
 
 
 class Refutation(NamedTuple):
-    """An object that no order explains; operations by their place in the history.
-
-    Attributes:
-        object: its number.
-        event: the operation that ended with the first impossible event.
-        core: some that prove it.
-    """
+    """A refuted object's number, the operation that completed at its first impossible event, and the proof's operations."""
 
     object: int
     event: int
     core: Sequence[int]
 
 
-class Settled:
-    """What an algorithm said of the objects of a history.
+def _to_result(operations: Any, stuck_at: int | None) -> StrategyResult:
+    if operations is None:
+        return NOT_RUN
+    if stuck_at is None:
+        return StrategyResult(outcome="upheld", steps=0, order=operations)
+    return StrategyResult(outcome="refuted", steps=0, stuck_at=stuck_at, proof=operations)
+
+
+class MonitorRun:
+    """A monitor's results for all objects of a history.
 
     Attributes:
-        history: the history.
-        method: how it was decided, in words.
-        rule: what a core breaks, where it is no history by itself.
-        orders: operations by object, in the order in which they took effect; None where the search has to find it.
-        refuted: of the objects that have none, that with the first impossible event.
+        history: The history.
+        method: A description of the algorithm.
+        rule: The rule that a core violates, if the core is not a self-contained history.
+        results: The result for each object. Operations are indices into the whole history.
+        orders: The linearization of each object, or None if the monitor found none.
+        refuted: The refuted object with the earliest impossible event, if any.
     """
 
     def __init__(
-        self, history: History, columns: ToldColumns, algorithm: ModuleType, answers: Sequence[pure.Answer]
+        self, history: History, columns: ToldColumns, algorithm: ModuleType, outputs: Sequence[pure.Answer]
     ) -> None:
         self.history, self._columns = history, columns
         self.method: str = algorithm.METHOD
         self.rule: str | None = getattr(algorithm, "RULE", None)
-        self._deeds = algorithm.DEEDS
+        self._op_kinds = algorithm.DEEDS
         self._adds_up = getattr(algorithm, "ADDS_UP", False)
-        self.orders = [None if event is not None else order for order, event in answers]
+        self.results = [_to_result(*output) for output in outputs]
+        self.orders = [result.order for result in self.results]
         refuted = [
-            Refutation(number, event, core)
-            for number, (core, event) in enumerate(answers)
-            if event is not None and core is not None
+            Refutation(number, each.stuck_at, each.proof)
+            for number, each in enumerate(self.results)
+            if each.stuck_at is not None
         ]
         self.refuted = min(refuted, key=lambda each: int(columns.ended[each.event]), default=None)
 
     @cached_property
-    def is_settled(self) -> Chosen:
-        """Which operations are on objects that need no search."""
+    def is_upheld(self) -> Chosen:
+        """A mask of the operations on objects that the monitor upheld."""
         return np.array([order is not None for order in self.orders], dtype=np.bool_)[self._columns.object]
 
     @property
-    def left(self) -> History:
-        """What the search has to decide."""
-        return self.history if not self.is_settled.any() else self._only(~self.is_settled)
+    def remaining_history(self) -> History:
+        """The part of the history that other strategies must decide."""
+        return self.history if not self.is_upheld.any() else self._only(~self.is_upheld)
 
     @property
     def named_orders(self) -> Iterator[tuple[Value, Integers | None]]:
-        """The name of each object, and its order by the indices of invocations; None where the search has to find it."""
+        """Each object's name, and its linearization as invocation indices (None if the monitor found none)."""
         events, begins = self.history.columns, self.history.pairing.invocation
-        for number, order in enumerate(self.orders[: self.shards]):
+        for number, order in enumerate(self.orders[: self.object_count]):
             key = int(self._columns.keys[number])
             name = None if key == ABSENT else events.values[key]
             yield name, None if order is None else events.index[begins[np.asarray(order, dtype=np.int64)]]
 
     @property
     def observed(self) -> list[int]:
-        """For each object that is settled: how many answers could have been others."""
-        tells = self._columns.tells
-        count = [tells.sum()] if self.shards == 1 else np.bincount(self._columns.object[tells], minlength=self.shards)
-        return [int(count[number]) for number in range(self.shards) if self.orders[number] is not None]
+        """For each upheld object, the number of results that could have been wrong."""
+        is_informative = self._columns.tells
+        count = (
+            [is_informative.sum()]
+            if self.object_count == 1
+            else np.bincount(self._columns.object[is_informative], minlength=self.object_count)
+        )
+        return [int(count[number]) for number in range(self.object_count) if self.orders[number] is not None]
 
     def method_with(self, searched: int, how: str) -> str:
-        """How it was decided, where so many objects were left to another method."""
+        """Describe the method, given that `searched` objects were left to the strategy called `how`."""
         if self.refuted is not None or not searched:
             return self.method
         return (
             how
-            if searched == self.shards
-            else f"{self.method}, and a {how} of {searched} object{'s' if searched > 1 else ''}"
+            if searched == self.object_count
+            else f"{self.method}, and {how} for {searched} object{'s' if searched > 1 else ''}"
         )
 
     @cached_property
-    def shards(self) -> int:
-        """How many objects have operations that may have taken effect."""
+    def object_count(self) -> int:
+        """The number of objects with an operation that may have taken effect."""
         return int(self._columns.object.max(initial=-1, where=~self._columns.failed)) + 1
 
     @property
     def counts(self) -> dict[str, int]:
-        """What a verdict rests on, as evidence has it."""
+        """The counts for a verdict's evidence."""
         failed, is_pending = self._columns.failed, self._columns.ended < 0
         return {
-            "shards": self.shards,
+            "shards": self.object_count,
             "pending": int(np.count_nonzero(is_pending)),
             "failed": int(np.count_nonzero(failed)),
             "operations": int(np.count_nonzero(~failed)),
@@ -126,20 +132,20 @@ class Settled:
 
     @property
     def of_refuted(self) -> Chosen:
-        """Which operations are on the object that is refuted."""
+        """A mask of the operations on the refuted object."""
         assert self.refuted is not None
         found: Chosen = self._columns.object == self.refuted.object
         return found
 
     @property
     def refuted_object(self) -> History | None:
-        """All of the object that is refuted, where a story is best told from that."""
-        few = FEW if self.rule is None else HANDFUL
-        return self._only(self.of_refuted) if self._adds_up or np.count_nonzero(self.of_refuted) <= few else None
+        """All operations on the refuted object, if the explanation should be derived from them. Otherwise None."""
+        limit = FEW if self.rule is None else SMALL_COUNTEREXAMPLE_MAX
+        return self._only(self.of_refuted) if self._adds_up or np.count_nonzero(self.of_refuted) <= limit else None
 
     @property
     def so_far(self) -> History | None:
-        """What was known of that object by the first impossible event, where every operation of it counts."""
+        """The refuted object's events up to the first impossible one, if results depend on all earlier operations."""
         if not self._adds_up:
             return None
         assert self.refuted is not None
@@ -149,18 +155,20 @@ class Settled:
         return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))
 
     def core(self, *, with_writers: bool) -> History:
-        """What the algorithm proved it with."""
+        """Return the operations with which the monitor refuted the object."""
         assert self.refuted is not None
-        mine, chosen = np.flatnonzero(self.of_refuted), np.zeros_like(self.of_refuted)
+        own, chosen = np.flatnonzero(self.of_refuted), np.zeros_like(self.of_refuted)
         core = [*map(int, self.refuted.core), self.refuted.event]
-        if "write" in self._deeds:  # a reader looks for the last one, whichever proves it
-            told, since = self._columns, self._columns.began[self.refuted.event]
-            is_write = (told.deed == self._deeds["write"].number) & ~told.failed
-            core += np.flatnonzero(self.of_refuted & is_write & (told.ended >= 0) & (told.ended < since))[-1:].tolist()
+        if "write" in self._op_kinds:  # show the latest write too, because a reader looks for it
+            columns, since = self._columns, self._columns.began[self.refuted.event]
+            is_write = (columns.deed == self._op_kinds["write"].number) & ~columns.failed
+            core += np.flatnonzero(self.of_refuted & is_write & (columns.ended >= 0) & (columns.ended < since))[
+                -1:
+            ].tolist()
         if with_writers:
-            core = with_origins(self._columns, self._deeds.values(), mine, core)
-        if self._deeds.keys() == {"add", "take", "look"}:
-            core = with_elements(self._columns, mine, core)
+            core = with_origins(self._columns, self._op_kinds.values(), own, core)
+        if self._op_kinds.keys() == {"add", "take", "look"}:
+            core = with_elements(self._columns, own, core)
         chosen[core] = True
         return self._only(chosen)
 
@@ -172,22 +180,21 @@ class Settled:
 
     @property
     def suspect(self) -> int:
-        """The index of the invocation that it completes."""
+        """The invocation index of the operation that completes at the first impossible event."""
         assert self.refuted is not None
         return int(self.history.columns.index[self.history.pairing.invocation[self.refuted.event]])
 
     def _only(self, chosen: Chosen) -> History:
-        """The events of these operations."""
         pairing = self.history.pairing.take(chosen)
         ends = pairing.completion[pairing.completion != ABSENT]
         return self.history.pinned().at_rows(np.concatenate((pairing.invocation, ends)))
 
 
-def settled(history: History, model: Model[Any], engine: str | None) -> Settled | None:
-    """What can be said of the objects of this history without a search; None where no algorithm applies.
+def settled(history: History, model: Model[Any], engine: str | None) -> MonitorRun | None:
+    """Run the model's monitor on each object of the history. Return None if no monitor applies.
 
     Raises:
-        Contradiction: an algorithm found an order that the object does not follow.
+        Contradiction: The monitor found an order that the object rejects.
     """
     acts = acts_as(model)
     while acts is not None and acts.kind in ALGORITHMS:
@@ -198,6 +205,6 @@ def settled(history: History, model: Model[Any], engine: str | None) -> Settled 
             acts = acts.otherwise
             continue
         is_native = native.core is not None and engine != "pure"
-        answers = natively.decide(columns, acts.kind) if is_native else pure.decide(columns, algorithm)
-        return Settled(history, columns, algorithm, answers)
+        outputs = natively.decide(columns, acts.kind) if is_native else pure.decide(columns, algorithm)
+        return MonitorRun(history, columns, algorithm, outputs)
     return None

@@ -1,16 +1,17 @@
-"""An order is repaired until it explains every answer: for cells and rows with more clients than a search can take.
+"""Conflict-driven order repair, for cells and deques with more concurrent clients than the search can handle.
 
-Operations stand in the order of their ends, and are played. Where one is not possible, its object names *remedies*: pairs that stand
-the wrong way round, of which one is the right way round in every linearization. One of them is applied, and settled as a
-*precedence*. Where precedences and real time exclude them all, a *lesson* is learnt and the last choice is taken back, as solvers of
-satisfiability do it (Marques-Silva and Sakallah, "GRASP", 1999). Where no choice is to blame, there is no order.
+The operations start in completion order and are replayed. If one is not possible, the object returns a *clause*:
+constraints "a before b" that the current order violates, and of which every linearization satisfies at least one. The
+solver applies one constraint and records it as a *precedence*. If precedences and real time rule out all constraints, it
+learns a clause and backtracks, as a SAT solver does (Marques-Silva and Sakallah, "GRASP", 1999). A conflict that depends on
+no decision refutes the history.
 
-A search tries what may come next, and so pays for all clients that are open. This looks only at those who are in each other's way.
+Precondition: the model describes its operations as facts (see `facts`).
+
+Cost: exponential in the worst case, and bounded by a step limit. The search branches over all concurrent operations,
+whereas order repair only considers those that conflict.
 """
 
-from .evidence import counter_example, in_turn
-from .facts import FormFacts, facts_of
-from .replay import follows
-from .solver import Repaired, repair
+from .strategy import confirm_proof, repair_objects, repair_orders
 
-__all__ = ("FormFacts", "Repaired", "counter_example", "facts_of", "follows", "in_turn", "repair")
+__all__ = ("confirm_proof", "repair_objects", "repair_orders")

@@ -1,7 +1,7 @@
-"""Cells that are read, written and appended to, several at once if need be.
+"""Order repair for cells that are read, written and appended to, possibly several in one operation.
 
-A reader finds a value only if, of any write of another one that stands before it, it comes before that write, or a writer of its
-value comes between them. What an append leaves hangs on what it finds, so there the same question is asked again.
+For each earlier write of another value, a read must either move before that write, or have a write of its own value
+placed between them. The result of an append depends on the previous value, so the same rule applies to it recursively.
 """
 
 from __future__ import annotations
@@ -10,28 +10,24 @@ from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from typing import Final
 
-from .doers import Doers
-from .lineup import NONE, Lineup, Times
-from .remedies import Remedies
+from ..facts import ANY, APPENDS, FINDS, LEAVES, MISSES, OTHER
+from .clause import Clause
+from .index import OperationIndex
+from .order import NONE, CandidateOrder, Times
 
-FINDS, MISSES, LEAVES, APPENDS = range(4)
+CONDITIONAL_COST: Final = 200
+"""Extra cost of a writer that must also find a certain value, such as a compare-and-set."""
 
-ANY, OTHER = -1, -2
-"""A value that may be any, and one that nobody speaks of."""
+CONDITIONAL_AGE_COST: Final = 40
+"""Further cost of such a writer if it is pending, per unit of age. A unit is the average concurrency, in events."""
 
-CHOOSY: Final = 200
-"""What a writer costs more that has to find something itself."""
-
-STALE: Final = 40
-"""And again for each crowd of events since it began, if it is pending."""
-
-OLD: Final = 8
-OLD_MAX: Final = 400
-"""The same for a pending writer that finds nothing, and the most that it comes to."""
+AGE_COST: Final = 8
+AGE_COST_MAX: Final = 400
+"""Cost per unit of age of a pending unconditional writer, and the maximum of that cost."""
 
 
-class PlayedCells:
-    """For each cell: who wrote it so far, what it held then, and what was appended for that, if anything."""
+class CellsReplay:
+    """Cells during replay. Each cell has a list of its writes: the writer, the new value, and the appended part if any."""
 
     def __init__(
         self, facts: Sequence[list[list[int]]], spans: Sequence[Times], start: int, joins: Sequence[Sequence[int]]
@@ -42,19 +38,19 @@ class PlayedCells:
         for before, part, whole in joins:
             self._parts[whole].append((before, part))
         self._writes: dict[int, list[tuple[int, int, int | None]]] = defaultdict(lambda: [(NONE, start, None)])
-        writing = ((fact, each) for each, mine in enumerate(facts) for fact in mine if fact[0] >= LEAVES)
-        self._writers = Doers(((key, each) for fact, each in writing for key in (tuple(fact), fact[1])), spans)
+        writing = ((fact, each) for each, own in enumerate(facts) for fact in own if fact[0] >= LEAVES)
+        self._writers = OperationIndex(((key, each) for fact, each in writing for key in (tuple(fact), fact[1])), spans)
 
-    def play(self, each: int, remedies: Remedies) -> bool:
-        """Let it take effect; or else say what would have to be otherwise, and answer False."""
+    def apply(self, each: int, clause: Clause) -> bool:
+        """Apply the operation and return True, or add the constraints that could enable it to `clause` and return False."""
         for kind, cell, value in self._facts[each]:
             writes = self._writes[cell]
             held = writes[-1][1]
             if kind == FINDS and held not in {value, ANY}:
-                self._to_find(each, cell, value, remedies)
+                self._require_value(each, cell, value, clause)
                 return False
             if kind == MISSES and held == value:
-                self._to_miss(each, cell, remedies)
+                self._require_other_value(each, cell, clause)
                 return False
             if kind == LEAVES:
                 writes.append((each, value, None))
@@ -63,61 +59,73 @@ class PlayedCells:
         return True
 
     def undo(self, each: int) -> None:
-        """Take back the last one."""
+        """Undo the last operation."""
         for kind, cell, _ in self._facts[each]:
             if kind >= LEAVES:
                 self._writes[cell].pop()
 
-    def about(self, each: int) -> int:
-        """There are no other operations than those of the shard."""
+    def original_of(self, each: int) -> int:
+        """Return the subhistory's operation for `each`. Cells add no synthetic operations."""
         return each
 
-    def witness(self, played: list[int]) -> list[int]:
-        """Likewise."""
-        return played
+    def witness(self, applied: list[int]) -> list[int]:
+        """Return the subhistory's operations for a replayed order."""
+        return applied
 
-    def _to_find(self, each: int, cell: int, wanted: int, remedies: Remedies) -> None:
-        """The rival is the write that replaced the value, or a later one before which the reader cannot come."""
-        writes, lineup = self._writes[cell], remedies.lineup
-        wishes = [(each, wanted, len(writes) - 1)]
-        while wishes:
-            reader, value, at = wishes.pop()
+    def _require_value(self, each: int, cell: int, wanted: int, clause: Clause) -> None:
+        """Add constraints that let the reader find `wanted`.
+
+        The rival is the write that replaced the value, or a later write that the reader cannot precede.
+        """
+        writes, candidate = self._writes[cell], clause.candidate
+        goals = [(each, wanted, len(writes) - 1)]
+        while goals:
+            reader, value, at = goals.pop()
             parts = self._parts.get(value, ())
             while (
                 at > 0
                 and writes[at - 1][1] not in {value, ANY}
-                and lineup.ended[writes[at][0]] > lineup.began[reader]
+                and candidate.ended[writes[at][0]] > candidate.began[reader]
                 and all(writes[at][2] != part for _, part in parts)
             ):
                 at -= 1
             rival, _, appended = writes[at]
             keys = [*((APPENDS, cell, part) for _, part in parts), (LEAVES, cell, value)]
-            self._to_part(rival, reader, keys, lineup.ended[each], remedies)
-            wishes += [(rival, before, at - 1) for before, part in parts if part == appended]
+            self._separate(rival, reader, keys, candidate.ended[each], clause)
+            goals += [(rival, before, at - 1) for before, part in parts if part == appended]
 
-    def _to_miss(self, reader: int, cell: int, remedies: Remedies) -> None:
-        until = remedies.lineup.ended[reader]
+    def _require_other_value(self, reader: int, cell: int, clause: Clause) -> None:
+        until = clause.candidate.ended[reader]
         for rival, _, appended in reversed(self._writes[cell]):
-            self._to_part(rival, reader, [cell], until, remedies)
+            self._separate(rival, reader, [cell], until, clause)
             if appended is None:
                 break
             reader = rival
 
-    def _to_part(self, rival: int, reader: int, keys: Sequence[Hashable], until: int, remedies: Remedies) -> None:
-        """The reader comes before the rival, or a writer of one of these keys between them.
+    def _separate(self, rival: int, reader: int, keys: Sequence[Hashable], until: int, clause: Clause) -> None:
+        """Add constraints that put the reader before the rival, or a writer of one of `keys` between them.
 
-        An append reads for whoever sees what it left, and that one ended `until`, even if nobody answered the append.
+        An append acts as a reader on behalf of the operation that observed its result. That one completed at `until`,
+        even if the append is pending.
         """
         if rival != NONE:
-            remedies.defer(rival, reader)
-        times = 0 if rival == NONE else remedies.lineup.began[rival], min(remedies.lineup.ended[reader], until)
+            clause.defer(rival, reader)
+        times = 0 if rival == NONE else clause.candidate.began[rival], min(clause.candidate.ended[reader], until)
         for key in keys:
-            for writer in self._writers.open(key, times, remedies):
-                remedies.toll = self._toll(writer, remedies.lineup)
-                remedies.between(rival, writer, reader)
-        remedies.toll = 0
+            for writer in self._writers.open(key, times, clause):
+                clause.extra_cost = self._extra_cost(writer, clause.candidate)
+                clause.between(rival, writer, reader)
+        clause.extra_cost = 0
 
-    def _toll(self, writer: int, lineup: Lineup) -> int:
-        """What nobody answered has mostly happened soon or never; and what a writer had to find long ago is most likely gone."""
-        age = max(lineup.now - lineup.began[writer], 0) // lineup.crowd if lineup.ended[writer] == NONE else 0
-        return CHOOSY + STALE * age if self._facts[writer][0][0] == FINDS else min(OLD * age, OLD_MAX)
+    def _extra_cost(self, writer: int, candidate: CandidateOrder) -> int:
+        """Return a writer's extra cost. Pending writes happen soon or never, and old expected values are likely gone."""
+        age = (
+            max(candidate.now - candidate.began[writer], 0) // candidate.concurrency
+            if candidate.ended[writer] == NONE
+            else 0
+        )
+        return (
+            CONDITIONAL_COST + CONDITIONAL_AGE_COST * age
+            if self._facts[writer][0][0] == FINDS
+            else min(AGE_COST * age, AGE_COST_MAX)
+        )

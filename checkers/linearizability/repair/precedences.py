@@ -1,4 +1,4 @@
-"""What has been settled about who comes before whom, why, and what follows from it."""
+"""The solver's trail: the precedences that were decided or implied, with their reasons, and conflict analysis."""
 
 from __future__ import annotations
 
@@ -7,68 +7,68 @@ from collections.abc import Sequence
 from itertools import chain
 from typing import NamedTuple, TypeAlias
 
-from .lineup import Lineup
-from .remedies import Pair, Remedies
+from .clause import Clause, Constraint
+from .order import CandidateOrder
 
-Name: TypeAlias = tuple[int, int]
-"""The last choice that a precedence rests on, from 1, and its number among those that do."""
+PrecedenceId: TypeAlias = tuple[int, int]
+"""Identifies a precedence by its decision level (from 1, or 0 if it needs no decision) and its index in that level."""
 
 
-class _Settled(NamedTuple):
-    """The first comes before the second for these reasons, `unless` one of some dear remedies is applied."""
+class _Precedence(NamedTuple):
+    """`first` precedes `second` because of `reasons`, unless one of the costly constraints in `unless` is applied."""
 
     first: int
     second: int
-    reasons: Sequence[Name]
-    unless: Remedies
+    reasons: Sequence[PrecedenceId]
+    unless: Clause
 
 
 class Precedences:
-    """The order always keeps them. `work` counts the operations that were walked by or played."""
+    """The precedences that the order currently satisfies. `work` counts the operations that were visited or replayed."""
 
-    def __init__(self, lineup: Lineup) -> None:
-        self._lineup, self.work = lineup, 0
-        self._levels: list[list[_Settled]] = [[]]
-        self._behind: dict[int, dict[int, Name]] = defaultdict(dict)
+    def __init__(self, candidate: CandidateOrder) -> None:
+        self._candidate, self.work = candidate, 0
+        self._levels: list[list[_Precedence]] = [[]]
+        self._behind: dict[int, dict[int, PrecedenceId]] = defaultdict(dict)
         self._ahead: dict[int, set[int]] = defaultdict(set)
 
     def choose(self, first: int, second: int) -> None:
-        """Settle a pair by choice."""
+        """Add a precedence as a decision, which opens a new level."""
         self._levels.append([])
-        self._add(len(self._levels) - 1, _Settled(first, second, (), Remedies(self._lineup)))
+        self._add(len(self._levels) - 1, _Precedence(first, second, (), Clause(self._candidate)))
 
-    def conclude(self, first: int, second: int, reasons: Sequence[Name], unless: Remedies) -> None:
-        """Settle a pair that follows from others."""
+    def conclude(self, first: int, second: int, reasons: Sequence[PrecedenceId], unless: Clause) -> None:
+        """Add a precedence that is implied by `reasons`."""
         level = max((level for level, _ in reasons), default=0)
         for _, number in reasons if level == 0 else ():
             unless.extend(self._levels[0][number].unless)
-        self._add(level, _Settled(first, second, reasons, unless.tidied()))
+        self._add(level, _Precedence(first, second, reasons, unless.normalize()))
 
-    def _add(self, level: int, settled: _Settled) -> None:
-        self._behind[settled.first][settled.second] = level, len(self._levels[level])
-        self._ahead[settled.second].add(settled.first)
-        self._levels[level].append(settled)
+    def _add(self, level: int, precedence: _Precedence) -> None:
+        self._behind[precedence.first][precedence.second] = level, len(self._levels[level])
+        self._ahead[precedence.second].add(precedence.first)
+        self._levels[level].append(precedence)
 
     def retract(self, level: int) -> None:
-        """Take back this choice and all later ones; 0 is everything. The order stays as it is."""
+        """Remove this decision level and all later ones; level 0 removes everything. The order is unchanged."""
         for first, second, _, _ in chain.from_iterable(self._levels[level:]):
             del self._behind[first][second]
             self._ahead[second].remove(first)
         self._levels[level:] = [] if level else [[]]
 
-    def leads(self, start: int, goal: int, reasons: list[Name]) -> bool:
-        """Whether the one has to come before the other, as it does now; adds why to `reasons`."""
-        lineup, soonest = self._lineup, start
-        reached: dict[int, tuple[int, Name | None]] = {start: (start, None)}
-        for each in lineup.order[lineup.places[start] : lineup.places[goal]]:
+    def must_precede(self, start: int, goal: int, reasons: list[PrecedenceId]) -> bool:
+        """Return whether precedences and real time force `start` before `goal`. If so, add the precedences to `reasons`."""
+        candidate, soonest = self._candidate, start
+        reached: dict[int, tuple[int, PrecedenceId | None]] = {start: (start, None)}
+        for each in candidate.order[candidate.places[start] : candidate.places[goal]]:
             self.work += 1
-            if lineup.ended[soonest] < lineup.began[each]:
+            if candidate.ended[soonest] < candidate.began[each]:
                 reached[each] = soonest, None
             elif each not in reached:
                 continue
-            if lineup.ended[each] < lineup.ended[soonest]:
+            if candidate.ended[each] < candidate.ended[soonest]:
                 soonest = each
-            if lineup.ended[each] < lineup.began[goal]:
+            if candidate.ended[each] < candidate.began[goal]:
                 reached[goal] = each, None
             for other, name in self._behind[each].items():
                 reached.setdefault(other, (each, name))
@@ -80,39 +80,40 @@ class Precedences:
         return False
 
     def bring_forward(self, first: int, second: int) -> list[int]:
-        """Move the first, with all that has to come before it, to where the second stands; answers those."""
-        lineup, needed, latest = self._lineup, {first}, 0
+        """Move `first` and all its required predecessors in front of `second`, and return the moved operations."""
+        candidate, needed, latest = self._candidate, {first}, 0
         moved, others = list[int](), list[int]()
-        for each in reversed(lineup.order[lineup.places[second] : lineup.places[first] + 1]):
-            if each in needed or lineup.ended[each] < latest:
-                latest = max(latest, lineup.began[each])
+        for each in reversed(candidate.order[candidate.places[second] : candidate.places[first] + 1]):
+            if each in needed or candidate.ended[each] < latest:
+                latest = max(latest, candidate.began[each])
                 needed |= self._ahead[each]
                 moved.append(each)
             else:
                 others.append(each)
-        for place, each in enumerate(reversed(others + moved), lineup.places[second]):
-            lineup.order[place], lineup.places[each] = each, place
+        for place, each in enumerate(reversed(others + moved), candidate.places[second]):
+            candidate.order[place], candidate.places[each] = each, place
         return moved[::-1]
 
-    def learn(self, reasons: Sequence[Name], lesson: Remedies) -> Remedies:
-        """These cannot all hold: take back the last choice among them, and answer what is learnt.
+    def learn(self, reasons: Sequence[PrecedenceId], learned: Clause) -> Clause:
+        """Analyze a conflict between `reasons`: undo its latest decision, and return the learned clause.
 
-        What rests on that choice is replaced by its reasons until one is left, so that the lesson turns this one round.
+        Precedences of that level are replaced by their reasons until one remains (the first unique implication point),
+        so the clause reverses that one.
         """
-        left, pairs, last = {*reasons}, list[Pair](), 0
+        left, constraints, last = {*reasons}, list[Constraint](), 0
         while left:
             level, number = max(left)
             left.remove((level, number))
-            settled = self._levels[level][number]
+            precedence = self._levels[level][number]
             if level == 0:
-                lesson.extend(settled.unless)
+                learned.extend(precedence.unless)
             elif not last and left and max(left)[0] == level:
-                lesson.extend(settled.unless)
-                left.update(settled.reasons)
+                learned.extend(precedence.unless)
+                left.update(precedence.reasons)
             else:
                 last = last or level
-                lesson.proof |= {settled.first, settled.second}
-                pairs.append((0, settled.second, settled.first))
+                learned.proof |= {precedence.first, precedence.second}
+                constraints.append((0, precedence.second, precedence.first))
         self.retract(last)
-        lesson.tidied().pairs[:0] = pairs
-        return lesson
+        learned.normalize().constraints[:0] = constraints
+        return learned

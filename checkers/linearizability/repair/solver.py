@@ -1,177 +1,173 @@
-"""Plays the order, mends what goes wrong, and learns from remedies that exclude each other."""
+"""The main loop of order repair: replay the order, fix the first failure, and learn a clause from each conflict."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
-import numpy as np
-import numpy.typing as npt
+from ..facts import Facts
+from ..result import Order, StrategyResult
+from ..subhistory import Subhistory
+from .cache import CacheReplay
+from .cells import CellsReplay
+from .clause import HIGH_COST, Clause, Constraint
+from .deque import DequeReplay
+from .order import NONE, CandidateOrder
+from .precedences import PrecedenceId, Precedences
 
-from ..prepare import Shard
-from .cache import PlayedCache
-from .cells import PlayedCells
-from .facts import FormFacts
-from .lineup import NONE, Lineup
-from .precedences import Name, Precedences
-from .remedies import DEAR, Pair, Remedies
-from .row import PlayedRow
+FORGET_INTERVAL: Final = 1 << 12
+"""After this many operations, all precedences and learned clauses are discarded. The order is unchanged."""
 
-MEMORY: Final = 1 << 12
-"""After so many operations all that was settled and learnt is forgotten; the order stays."""
+WORK_PER_STEP: Final = 1 << 8
+"""Number of operations replayed or visited that count as one step."""
 
-STEP: Final = 1 << 8
-"""So many operations are played or walked by in one step."""
+STALL_DIVISOR: Final = 16
+"""One position may use the step limit divided by this. Each completion passed adds this many steps to the allowance."""
 
-PATIENCE: Final = 16
-"""One of so many parts of the steps may go into one place, and each end that is passed earns so many again."""
+CHEAP_CONFLICTS_MAX: Final = 100
+"""Up to this many conflicts at one completion, high-cost constraints are a last resort: later operations may need them."""
 
-THRIFT: Final = 100
-"""Until so many conflicts at one end, dear remedies are used only where no others will do: somebody may need them later."""
+NEAR_CONFLICTS_MAX: Final = 1_000
+FAR_COST: Final = 8 * HIGH_COST
+"""Up to `NEAR_CONFLICTS_MAX` conflicts, constraints that cost this much more than the cheapest are also a last resort.
 
-CAUTION: Final = 1_000
-FAR: Final = 8 * DEAR
-"""Until `CAUTION` conflicts the same holds for those that cost so much more than the cheapest: they would upset a long stretch that
-is in order, while a choice near by is the likelier mistake."""
+They would disturb a long valid part of the order, and a nearby decision is more likely to be the mistake.
+"""
 
-RESTART: Final = 40
-"""After so many conflicts all choices are made anew."""
+RESTART_CONFLICTS: Final = 40
+"""Number of conflicts between restarts, which undo all decisions."""
 
-WEARINESS: Final = 8
-"""What a remedy costs more for each time that it was chosen."""
-
-
-class Repaired(NamedTuple):
-    """What came of a repair; operations are places in the shard.
-
-    Attributes:
-        order: a linearization by the facts, or its beginning where it is `stuck` at the end of an operation.
-        proof: operations that prove that there is none; empty where nothing does.
-    """
-
-    order: Sequence[int] | npt.NDArray[np.uint32]
-    steps: int
-    stuck: int | None
-    proof: Sequence[int]
+REUSE_PENALTY: Final = 8
+"""Cost added to a constraint for each time that it was chosen."""
 
 
-def repair(shard: Shard, facts: FormFacts, steps_max: int) -> Repaired:
-    """Look for an order of a shard."""
-    forms = shard.form.tolist()
-    told, spans = (
-        [*map(facts.of, forms)],
-        [*zip(shard.began.tolist(), shard.ended.clip(max=NONE).tolist(), strict=True)],
+def to_result(order: Order, steps: int, stuck_at: int | None, proof: Sequence[int]) -> StrategyResult:
+    """Convert the output of either solver to a result. `order` is only a prefix if the solver got stuck."""
+    if stuck_at is None:
+        return StrategyResult(outcome="upheld", steps=steps, order=order)
+    return StrategyResult(
+        outcome="refuted" if proof else "undecided", steps=steps, stuck_at=stuck_at, proof=proof, prefix=order
     )
-    played: PlayedCells | PlayedRow
+
+
+def repair(subhistory: Subhistory, facts: Facts, steps_max: int) -> StrategyResult:
+    """Run order repair on a subhistory, in roughly `steps_max` steps."""
+    signatures = subhistory.signature.tolist()
+    operation_facts, spans = (
+        [*map(facts.of, signatures)],
+        [*zip(subhistory.began.tolist(), subhistory.ended.clip(max=NONE).tolist(), strict=True)],
+    )
+    applied: CellsReplay | DequeReplay
     if facts.kind == "row":
-        played = PlayedRow(told, spans, facts.room, facts.reach)
-    elif facts.room:
-        played = PlayedCache(told, spans, facts.start, facts.room)
+        applied = DequeReplay(operation_facts, spans, facts.capacity, facts.reach)
+    elif facts.capacity:
+        applied = CacheReplay(operation_facts, spans, facts.start, facts.capacity)
     else:
-        played = PlayedCells(told, spans, facts.start, facts.joins.tolist())
-    return _Solver(played, Lineup(spans, facts.optional[shard.form].tolist())).run(steps_max)
+        applied = CellsReplay(operation_facts, spans, facts.start, facts.joins.tolist())
+    return _Solver(applied, CandidateOrder(spans, facts.optional[subhistory.signature].tolist())).run(steps_max)
 
 
 class _Solver:
-    def __init__(self, played: PlayedCells | PlayedRow, lineup: Lineup) -> None:
-        self.object, self.lineup, self.precedences = played, lineup, Precedences(lineup)
-        self.played = self.conflicts = 0
-        self.watched: dict[int, list[Remedies]] = defaultdict(list)
-        """For an operation: the lessons that may be broken when it is moved forward."""
-        self.doubted: list[Remedies] = []
+    def __init__(self, applied: CellsReplay | DequeReplay, candidate: CandidateOrder) -> None:
+        self.object, self.candidate, self.precedences = applied, candidate, Precedences(candidate)
+        self.applied = self.conflicts = 0
+        self.watched: dict[int, list[Clause]] = defaultdict(list)
+        """For each operation, the learned clauses that may become violated when it moves forward."""
+        self.unchecked: list[Clause] = []
         self.chosen = Counter[tuple[int, int]]()
 
     @property
     def steps(self) -> int:
-        return self.precedences.work // STEP
+        return self.precedences.work // WORK_PER_STEP
 
-    def run(self, steps_max: int) -> Repaired:
-        lineup, forgotten, stuck, limit = self.lineup, 0, None, steps_max // PATIENCE
+    def run(self, steps_max: int) -> StrategyResult:
+        candidate, forgotten, stuck, limit = self.candidate, 0, None, steps_max // STALL_DIVISOR
         while True:
-            if remedies := self.broken_lesson() or self.play():
-                proof = self.mend(remedies) if self.steps < limit else ()
+            if clause := self.violated_clause() or self.apply():
+                proof = self.fix(clause) if self.steps < limit else ()
                 if proof is not None:
                     return self.outcome(stuck, proof)
-            elif lineup.passed < len(lineup.due):
-                if self.played >= forgotten + MEMORY:
-                    forgotten = self.played
+            elif candidate.passed < len(candidate.due):
+                if self.applied >= forgotten + FORGET_INTERVAL:
+                    forgotten = self.applied
                     self.precedences.retract(0)
                     self.watched.clear()
                     self.chosen.clear()
-                limit = min(steps_max, limit + PATIENCE, self.steps + steps_max // PATIENCE)
-                stuck, self.conflicts = lineup.due[lineup.passed], 0
-                lineup.advance()
+                limit = min(steps_max, limit + STALL_DIVISOR, self.steps + steps_max // STALL_DIVISOR)
+                stuck, self.conflicts = candidate.due[candidate.passed], 0
+                candidate.advance()
             else:
                 return self.outcome(None, ())
 
-    def outcome(self, stuck: int | None, proof: Iterable[int]) -> Repaired:
-        order = self.object.witness([*filter(self.lineup.counts, self.lineup.order[: self.played])])
-        told = [self.object.about(each % self.lineup.count) for each in sorted(proof) if each != NONE]
-        return Repaired(order, self.steps, stuck, told)
+    def outcome(self, stuck: int | None, proof: Iterable[int]) -> StrategyResult:
+        order = self.object.witness([*filter(self.candidate.takes_effect, self.candidate.order[: self.applied])])
+        operations = [self.object.original_of(each % self.candidate.count) for each in sorted(proof) if each != NONE]
+        return to_result(order, self.steps, stuck, operations)
 
-    def play(self) -> Remedies | None:
-        """Play the rest of the order, up to what is not possible."""
-        remedies = Remedies(self.lineup)
-        for each in self.lineup.order[self.played :]:
+    def apply(self) -> Clause | None:
+        """Replay the rest of the order, and return the clause of the first impossible operation, if any."""
+        clause = Clause(self.candidate)
+        for each in self.candidate.order[self.applied :]:
             self.precedences.work += 1
-            if self.lineup.counts(each) and not self.object.play(each, remedies):
-                remedies.proof.add(each)
-                remedies.cancel(each)
-                pairs = {
-                    (cost + WEARINESS * self.chosen[one, other], one, other) for cost, one, other in remedies.pairs
+            if self.candidate.takes_effect(each) and not self.object.apply(each, clause):
+                clause.proof.add(each)
+                clause.cancel(each)
+                constraints = {
+                    (cost + REUSE_PENALTY * self.chosen[one, other], one, other)
+                    for cost, one, other in clause.constraints
                 }
-                return Remedies(self.lineup, sorted(pairs), remedies.proof)
-            self.played += 1
+                return Clause(self.candidate, sorted(constraints), clause.proof)
+            self.applied += 1
         return None
 
-    def broken_lesson(self) -> Remedies | None:
-        while self.doubted:
-            self.precedences.work += 1 + len(self.doubted[-1].pairs) // 8
-            if (kept := self.doubted[-1].kept()) is None:
-                return self.doubted[-1]
-            self.watched[kept[2]].append(self.doubted.pop())
+    def violated_clause(self) -> Clause | None:
+        while self.unchecked:
+            self.precedences.work += 1 + len(self.unchecked[-1].constraints) // 8
+            if (satisfied := self.unchecked[-1].first_satisfied()) is None:
+                return self.unchecked[-1]
+            self.watched[satisfied[2]].append(self.unchecked.pop())
         return None
 
-    def mend(self, remedies: Remedies) -> set[int] | None:
-        """Apply the first remedy that is left, or learn why none is; answers a proof where no choice is to blame."""
-        pairs, leads, reasons = remedies.pairs, self.precedences.leads, list[Name]()
-        self.precedences.work += STEP // 8 + len(pairs)
-        tried = self.affordable(pairs)
-        left, spared = iter(pairs[:tried]), Remedies(self.lineup, pairs[tried:], remedies.proof)
-        found = next(((first, second) for _, first, second in left if not leads(second, first, reasons)), None)
+    def fix(self, clause: Clause) -> set[int] | None:
+        """Apply the cheapest feasible constraint, or learn a clause. Return a proof if the conflict needs no decision."""
+        constraints, must_precede, reasons = clause.constraints, self.precedences.must_precede, list[PrecedenceId]()
+        self.precedences.work += WORK_PER_STEP // 8 + len(constraints)
+        tried = self.affordable(constraints)
+        left, deferred = iter(constraints[:tried]), Clause(self.candidate, constraints[tried:], clause.proof)
+        found = next(((first, second) for _, first, second in left if not must_precede(second, first, reasons)), None)
         if found is None:
-            return self.learn(reasons, spared)
-        if any(cost >= DEAR or not leads(second, first, reasons) for cost, first, second in left):
+            return self.learn(reasons, deferred)
+        if any(cost >= HIGH_COST or not must_precede(second, first, reasons) for cost, first, second in left):
             self.precedences.choose(*found)
             self.chosen[found] += 1
         else:
-            self.precedences.conclude(*found, reasons, spared)
-        while self.played > self.lineup.places[found[1]]:
-            self.played -= 1
-            if self.lineup.counts(each := self.lineup.order[self.played]):
+            self.precedences.conclude(*found, reasons, deferred)
+        while self.applied > self.candidate.places[found[1]]:
+            self.applied -= 1
+            if self.candidate.takes_effect(each := self.candidate.order[self.applied]):
                 self.object.undo(each)
-        self.lineup.admit(found[0])
+        self.candidate.admit(found[0])
         for each in self.precedences.bring_forward(*found):
-            self.doubted += self.watched.pop(each, ())
+            self.unchecked += self.watched.pop(each, ())
         return None
 
-    def affordable(self, pairs: Sequence[Pair]) -> int:
-        """How many of these remedies are tried; the others are kept for when none of them will do."""
-        if not pairs or self.conflicts >= CAUTION:
-            return len(pairs)
-        least = pairs[0][0]
-        bound = DEAR if least < DEAR and self.conflicts < THRIFT else least + FAR
-        return sum(cost < bound for cost, _, _ in pairs)
+    def affordable(self, constraints: Sequence[Constraint]) -> int:
+        """Return how many of these constraints to try. The rest are deferred until all of those fail."""
+        if not constraints or self.conflicts >= NEAR_CONFLICTS_MAX:
+            return len(constraints)
+        least = constraints[0][0]
+        bound = HIGH_COST if least < HIGH_COST and self.conflicts < CHEAP_CONFLICTS_MAX else least + FAR_COST
+        return sum(cost < bound for cost, _, _ in constraints)
 
-    def learn(self, reasons: Sequence[Name], spared: Remedies) -> set[int] | None:
-        lesson = self.precedences.learn(reasons, spared)
-        if not lesson.pairs:
-            return lesson.proof
+    def learn(self, reasons: Sequence[PrecedenceId], deferred: Clause) -> set[int] | None:
+        learned = self.precedences.learn(reasons, deferred)
+        if not learned.constraints:
+            return learned.proof
         self.conflicts += 1
-        if lesson.kept() or self.conflicts in {THRIFT, CAUTION}:
-            self.precedences.retract(0)  # what was concluded without the dear remedies holds no more
-        elif self.conflicts % RESTART == 0:
+        if learned.first_satisfied() or self.conflicts in {CHEAP_CONFLICTS_MAX, NEAR_CONFLICTS_MAX}:
+            self.precedences.retract(0)  # implications that ignored the high-cost constraints no longer hold
+        elif self.conflicts % RESTART_CONFLICTS == 0:
             self.precedences.retract(1)
-        self.doubted.append(lesson)
+        self.unchecked.append(learned)
         return None

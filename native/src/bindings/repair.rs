@@ -1,4 +1,4 @@
-//! The repair of orders, as Python sees it.
+//! Python bindings for order repair.
 
 use numpy::{IntoPyArray, PyArray1, PyReadonlyArray2};
 use pyo3::exceptions::PyKeyError;
@@ -9,13 +9,13 @@ use super::{check, table, Integers};
 use crate::linearizability::{in_parallel, Shard};
 use crate::repair::{repair, Facts, Joins, Kind};
 
-/// See `Repaired`.
-type Answer<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>, Vec<u32>);
+/// The fields of `RepairResult`, as a tuple.
+type Output<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>, Vec<u32>);
 
-/// Repairs an order of every shard, in parallel, without the interpreter.
+/// Runs order repair on all subhistories in parallel, with the GIL released.
 ///
-/// `facts` are those of all forms, where those of each begin, and which forms may take no effect. `settings` are what cells hold
-/// at first, how much room there is, and how far a take reaches into a row.
+/// `facts` holds the fact table, the first row of each signature, and which signatures are optional. `settings` holds
+/// the initial value of cells, the capacity, and how many elements from its end a take may choose from.
 #[pyfunction]
 pub fn repair_orders<'py>(
     py: Python<'py>,
@@ -24,14 +24,14 @@ pub fn repair_orders<'py>(
     facts: (PyReadonlyArray2<'py, i64>, Integers<'py>, Vec<bool>),
     joins: PyReadonlyArray2<'py, i64>,
     settings: (i64, usize, usize),
-) -> PyResult<Vec<Answer<'py>>> {
+) -> PyResult<Vec<Output<'py>>> {
     let shards: Vec<Shard> = shards.iter().map(shard).collect();
     let facts = Facts { all: table(&facts.0)?, starts: facts.1.as_slice()?, optional: &facts.2 };
     check(facts.starts.len() == facts.optional.len() + 1 && facts.starts.last() == Some(&(facts.all.len() as i64)))?;
-    let (start, room, reach) = settings;
+    let (start, capacity, reach) = settings;
     let kind = match kind {
-        "cells" => Kind::Cells { start, room, joins: Joins::new(table(&joins)?) },
-        "row" => Kind::Row { room, reach },
+        "cells" => Kind::Cells { start, capacity, joins: Joins::new(table(&joins)?) },
+        "row" => Kind::Deque { capacity, reach },
         _ => return Err(PyKeyError::new_err(kind.to_owned())),
     };
     let interrupted = || Python::attach(|py| py.check_signals());

@@ -1,24 +1,24 @@
-//! Cells of which only those are kept that were used last.
+//! Order repair for an LRU cache.
 
 use rustc_hash::FxHashMap;
 
 use super::cells::{Cells, FINDS, LEAVES};
-use super::doers::Doers;
-use super::lineup::Lineup;
-use super::remedies::Remedies;
+use super::clause::Clause;
+use super::index::OperationIndex;
+use super::order::CandidateOrder;
 use super::{Fact, Object, Poll, NONE};
 
-/// In place of a cell: all of them.
+/// Index key that matches every cell.
 const ALL: i64 = -1;
 
 pub struct Cache<'a> {
     cells: Cells<'a>,
     facts: &'a [&'a [Fact]],
     is_use: Vec<bool>,
-    users: Doers,
-    room: usize,
+    users: OperationIndex,
+    capacity: usize,
     uses: Vec<u32>,
-    /// Where those of each cell stand among the uses.
+    /// For each cell, the positions of its uses in `uses`.
     last: FxHashMap<i64, Vec<usize>>,
 }
 
@@ -28,45 +28,45 @@ impl<'a> Cache<'a> {
         facts: &'a [&'a [Fact]],
         spans: &[(u32, u32)],
         start: i64,
-        room: usize,
+        capacity: usize,
         poll: Poll<E>,
     ) -> Result<Self, E> {
-        let is_use: Vec<bool> = facts.iter().map(|mine| (mine[0][0], mine[0][2]) != (FINDS, start)).collect();
+        let is_use: Vec<bool> = facts.iter().map(|own| (own[0][0], own[0][2]) != (FINDS, start)).collect();
         let users = (0..).zip(facts).filter(|&(each, _)| is_use[each as usize]);
         let users =
-            Doers::new(users.flat_map(|(each, mine)| [(ALL, each), (mine[0][1], each)]).collect(), spans, poll)?;
-        Ok(Cache { cells, facts, is_use, users, room, uses: vec![], last: FxHashMap::default() })
+            OperationIndex::new(users.flat_map(|(each, own)| [(ALL, each), (own[0][1], each)]).collect(), spans, poll)?;
+        Ok(Cache { cells, facts, is_use, users, capacity, uses: vec![], last: FxHashMap::default() })
     }
 
     fn cell(&self, each: u32) -> i64 {
         self.facts[each as usize][0][1]
     }
 
-    /// Whether its cell is kept or gone as it says, by the others that were used since this use.
-    fn fits(&self, each: u32, last: usize, lineup: &Lineup, remedies: &mut Remedies) -> bool {
+    /// Returns whether the hit or miss agrees with the number of other cells used since this cell's last use.
+    fn fits(&self, each: u32, last: usize, candidate: &CandidateOrder, clause: &mut Clause) -> bool {
         let (user, is_use, mut others) = (self.uses[last], self.is_use[each as usize], FxHashMap::default());
         for &other in &self.uses[last + 1..] {
-            if others.len() == self.room {
+            if others.len() == self.capacity {
                 break;
             }
             others.entry(self.cell(other)).or_insert(other);
         }
-        if is_use == (others.len() < self.room) {
+        if is_use == (others.len() < self.capacity) {
             return true;
         }
-        let times = (lineup.began(user), lineup.ended(each));
-        remedies.defer(lineup, user, each);
+        let times = (candidate.began(user), candidate.ended(each));
+        clause.defer(candidate, user, each);
         if is_use {
             for &other in others.values() {
-                remedies.defer(lineup, other, each);
-                remedies.swap(lineup, other, user);
+                clause.defer(candidate, other, each);
+                clause.swap(candidate, other, user);
             }
         } else {
-            remedies.proof.push(NONE);
+            clause.proof.push(NONE);
         }
-        for other in self.users.open(if is_use { self.cell(each) } else { ALL }, times, lineup, remedies) {
+        for other in self.users.open(if is_use { self.cell(each) } else { ALL }, times, candidate, clause) {
             if is_use || !(others.contains_key(&self.cell(other)) || self.cell(other) == self.cell(each)) {
-                remedies.between(lineup, user, other, each);
+                clause.between(candidate, user, other, each);
             }
         }
         false
@@ -74,13 +74,13 @@ impl<'a> Cache<'a> {
 }
 
 impl Object for Cache<'_> {
-    fn play(&mut self, each: u32, lineup: &Lineup, remedies: &mut Remedies) -> bool {
+    fn apply(&mut self, each: u32, candidate: &CandidateOrder, clause: &mut Clause) -> bool {
         let ([kind, cell, _], is_use) = (self.facts[each as usize][0], self.is_use[each as usize]);
         let last = self.last.get(&cell).and_then(|uses| uses.last()).filter(|_| kind != LEAVES);
-        if is_use && !self.cells.play(each, lineup, remedies) {
+        if is_use && !self.cells.apply(each, candidate, clause) {
             return false;
         }
-        if last.is_some_and(|&last| !self.fits(each, last, lineup, remedies)) {
+        if last.is_some_and(|&last| !self.fits(each, last, candidate, clause)) {
             return false;
         }
         if is_use {

@@ -1,10 +1,10 @@
-//! Cells that are read, written and appended to, several at once if need be.
+//! Order repair for cells that are read, written and appended to, possibly several in one operation.
 
 use rustc_hash::FxHashMap;
 
-use super::doers::Doers;
-use super::lineup::Lineup;
-use super::remedies::Remedies;
+use super::clause::Clause;
+use super::index::OperationIndex;
+use super::order::CandidateOrder;
 use super::{Fact, Object, Poll, NONE};
 
 pub const FINDS: i64 = 0;
@@ -12,19 +12,19 @@ const MISSES: i64 = 1;
 pub const LEAVES: i64 = 2;
 const APPENDS: i64 = 3;
 
-/// A value that may be any, and one that nobody speaks of.
+/// Value codes for a wildcard, and for a value that no operation mentions.
 const ANY: i64 = -1;
 const OTHER: i64 = -2;
 
-/// What a writer costs more that has to find something itself.
-const CHOOSY: u64 = 200;
-/// And again for each crowd of events since it began, if it is pending.
-const STALE: u64 = 40;
-/// The same for a pending writer that finds nothing, and the most that it comes to.
-const OLD: u64 = 8;
-const OLD_MAX: u64 = 400;
+/// Extra cost of a writer that must also find a certain value, such as a compare-and-set.
+const CONDITIONAL_COST: u64 = 200;
+/// Further cost of such a writer if it is pending, per unit of age. A unit is the average concurrency, in events.
+const CONDITIONAL_AGE_COST: u64 = 40;
+/// Cost per unit of age of a pending unconditional writer, and the maximum of that cost.
+const AGE_COST: u64 = 8;
+const AGE_COST_MAX: u64 = 400;
 
-/// What strings are made of.
+/// The ways in which appends produce the observed strings.
 #[derive(Default)]
 pub struct Joins {
     whole: FxHashMap<(i64, i64), i64>,
@@ -32,10 +32,10 @@ pub struct Joins {
 }
 
 impl Joins {
-    /// From what was there, what is appended, and what comes of that.
-    pub fn new(told: &[Fact]) -> Self {
+    /// Builds the tables from triples of a previous value, an appended part and the resulting value.
+    pub fn new(triples: &[Fact]) -> Self {
         let mut joins = Joins::default();
-        for &[before, part, whole] in told {
+        for &[before, part, whole] in triples {
             joins.whole.insert((before, part), whole);
             joins.parts.entry(whole).or_default().push((before, part));
         }
@@ -43,14 +43,14 @@ impl Joins {
     }
 }
 
-/// Who wrote, what the cell held then, and what was appended for that, if anything.
+/// The writer, the cell's new value, and the appended part if any.
 type Write = (u32, i64, Option<i64>);
 
 pub struct Cells<'a> {
     facts: &'a [&'a [Fact]],
     joins: &'a Joins,
     writes: FxHashMap<i64, Vec<Write>>,
-    writers: Doers,
+    writers: OperationIndex,
 }
 
 fn key(kind: i64, cell: i64, value: i64) -> i64 {
@@ -66,44 +66,44 @@ impl<'a> Cells<'a> {
         poll: Poll<E>,
     ) -> Result<Self, E> {
         let (mut keyed, mut writes) = (vec![], FxHashMap::default());
-        for (each, &mine) in (0..).zip(facts) {
-            for &[kind, cell, value] in mine {
+        for (each, &own) in (0..).zip(facts) {
+            for &[kind, cell, value] in own {
                 writes.entry(cell).or_insert_with(|| vec![(NONE, start, None)]);
                 if kind >= LEAVES {
                     keyed.extend([(key(kind, cell, value), each), (key(MISSES, cell, 0), each)]);
                 }
             }
         }
-        Ok(Cells { facts, joins, writes, writers: Doers::new(keyed, spans, poll)? })
+        Ok(Cells { facts, joins, writes, writers: OperationIndex::new(keyed, spans, poll)? })
     }
 
-    /// How the reader could find this value in the cell.
-    fn to_find(&self, reader: u32, cell: i64, value: i64, lineup: &Lineup, remedies: &mut Remedies) {
+    /// Adds constraints that let the reader find `value` in the cell.
+    fn require_value(&self, reader: u32, cell: i64, value: i64, candidate: &CandidateOrder, clause: &mut Clause) {
         let writes = &self.writes[&cell];
-        let (mut wishes, until) = (vec![(reader, value, writes.len() - 1)], lineup.ended(reader));
-        while let Some((reader, value, mut at)) = wishes.pop() {
+        let (mut goals, until) = (vec![(reader, value, writes.len() - 1)], candidate.ended(reader));
+        while let Some((reader, value, mut at)) = goals.pop() {
             let parts = self.joins.parts.get(&value).map_or(&[][..], Vec::as_slice);
             while at > 0
                 && writes[at - 1].1 != value
                 && writes[at - 1].1 != ANY
-                && lineup.ended(writes[at].0) > lineup.began(reader)
+                && candidate.ended(writes[at].0) > candidate.began(reader)
                 && parts.iter().all(|&(_, part)| writes[at].2 != Some(part))
             {
                 at -= 1;
             }
             let (rival, _, appended) = writes[at];
             let keys = parts.iter().map(|&(_, part)| key(APPENDS, cell, part)).chain([key(LEAVES, cell, value)]);
-            self.to_part(rival, (reader, until), keys, lineup, remedies);
+            self.separate(rival, (reader, until), keys, candidate, clause);
             let fitting = parts.iter().filter(|&&(_, part)| appended == Some(part));
-            wishes.extend(fitting.map(|&(before, _)| (rival, before, at - 1)));
+            goals.extend(fitting.map(|&(before, _)| (rival, before, at - 1)));
         }
     }
 
-    /// How the reader could find anything else than what the cell holds.
-    fn to_miss(&self, mut reader: u32, cell: i64, lineup: &Lineup, remedies: &mut Remedies) {
-        let until = lineup.ended(reader);
+    /// Adds constraints that let the reader find any value other than the current one.
+    fn require_other_value(&self, mut reader: u32, cell: i64, candidate: &CandidateOrder, clause: &mut Clause) {
+        let until = candidate.ended(reader);
         for &(rival, _, appended) in self.writes[&cell].iter().rev() {
-            self.to_part(rival, (reader, until), [key(MISSES, cell, 0)], lineup, remedies);
+            self.separate(rival, (reader, until), [key(MISSES, cell, 0)], candidate, clause);
             if appended.is_none() {
                 break;
             }
@@ -111,52 +111,54 @@ impl<'a> Cells<'a> {
         }
     }
 
-    /// The reader comes before the rival, or a writer of one of these keys between them, by `until`.
-    fn to_part(
+    /// Adds constraints that put the reader before the rival, or a writer of one of `keys` between them by time
+    /// `until`.
+    fn separate(
         &self,
         rival: u32,
         (reader, until): (u32, u32),
         keys: impl IntoIterator<Item = i64>,
-        lineup: &Lineup,
-        remedies: &mut Remedies,
+        candidate: &CandidateOrder,
+        clause: &mut Clause,
     ) {
-        let mut times = (0, lineup.ended(reader).min(until));
+        let mut times = (0, candidate.ended(reader).min(until));
         if rival != NONE {
-            remedies.defer(lineup, rival, reader);
-            times.0 = lineup.began(rival);
+            clause.defer(candidate, rival, reader);
+            times.0 = candidate.began(rival);
         }
         for key in keys {
-            for writer in self.writers.open(key, times, lineup, remedies) {
-                remedies.toll = self.toll(writer, lineup);
-                remedies.between(lineup, rival, writer, reader);
+            for writer in self.writers.open(key, times, candidate, clause) {
+                clause.extra_cost = self.extra_cost(writer, candidate);
+                clause.between(candidate, rival, writer, reader);
             }
         }
-        remedies.toll = 0;
+        clause.extra_cost = 0;
     }
 
-    fn toll(&self, writer: u32, lineup: &Lineup) -> u64 {
-        let since = if lineup.ended(writer) == NONE { lineup.now().saturating_sub(lineup.began(writer)) } else { 0 };
-        let age = u64::from(since) / lineup.crowd;
+    fn extra_cost(&self, writer: u32, candidate: &CandidateOrder) -> u64 {
+        let since =
+            if candidate.ended(writer) == NONE { candidate.now().saturating_sub(candidate.began(writer)) } else { 0 };
+        let age = u64::from(since) / candidate.concurrency;
         if self.facts[writer as usize][0][0] == FINDS {
-            CHOOSY + STALE * age
+            CONDITIONAL_COST + CONDITIONAL_AGE_COST * age
         } else {
-            (OLD * age).min(OLD_MAX)
+            (AGE_COST * age).min(AGE_COST_MAX)
         }
     }
 }
 
 impl Object for Cells<'_> {
-    fn play(&mut self, each: u32, lineup: &Lineup, remedies: &mut Remedies) -> bool {
+    fn apply(&mut self, each: u32, candidate: &CandidateOrder, clause: &mut Clause) -> bool {
         for &[kind, cell, value] in self.facts[each as usize] {
             let writes = self.writes.get_mut(&cell).expect("every cell is known");
             let held = writes[writes.len() - 1].1;
             match kind {
                 FINDS if held != value && held != ANY => {
-                    self.to_find(each, cell, value, lineup, remedies);
+                    self.require_value(each, cell, value, candidate, clause);
                     return false;
                 }
                 MISSES if held == value => {
-                    self.to_miss(each, cell, lineup, remedies);
+                    self.require_other_value(each, cell, candidate, clause);
                     return false;
                 }
                 LEAVES => writes.push((each, value, None)),

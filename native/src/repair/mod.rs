@@ -1,108 +1,109 @@
-//! An order is repaired until it explains every answer. Its definition is its twin in Python
-//! (`checkers/linearizability/repair/`), which says why it is sound; this one takes the same steps.
+//! Conflict-driven order repair. The Python version (`checkers/linearizability/repair/`) is the reference and explains
+//! why the algorithm is sound. Both take the same steps.
 
 mod cache;
 mod cells;
-mod doers;
-mod lineup;
+mod clause;
+mod deque;
+mod index;
+mod order;
 mod precedences;
-mod remedies;
-mod row;
 mod solver;
 
 use crate::linearizability::Shard;
 pub use cells::Joins;
-use lineup::Lineup;
-use remedies::Remedies;
+use clause::Clause;
+use order::CandidateOrder;
 use solver::Solver;
-pub use solver::{PATIENCE, STEP};
+pub use solver::{STALL_DIVISOR, WORK_PER_STEP};
 
-/// No operation, no place; and where a pending operation ends.
+/// Stands for "no operation", "no position", and the completion time of a pending operation.
 const NONE: u32 = u32::MAX;
 
-/// Is called now and then; where it fails, everything stops.
+/// A callback that is invoked periodically. If it fails, the computation stops with its error.
 pub type Poll<'a, E> = &'a mut dyn FnMut() -> Result<(), E>;
 
-/// What an operation does or sees: its kind, by the numbers of an object; a cell or an end; and a value.
+/// One read or write of an operation: its kind (specific to the object), a cell or a deque end, and a value.
 pub type Fact = [i64; 3];
 
-/// The facts of each form.
+/// The facts of each signature.
 pub struct Facts<'a> {
     pub all: &'a [Fact],
-    /// Where those of each form begin, and the end.
+    /// The first fact of each signature, followed by the number of facts.
     pub starts: &'a [i64],
-    /// Which may take no effect, although they end.
+    /// Which signatures may have no effect although they complete.
     pub optional: &'a [bool],
 }
 
-/// What kind of object it is.
+/// The kind of object, with its parameters.
 pub enum Kind {
-    Cells { start: i64, room: usize, joins: Joins },
-    Row { room: usize, reach: usize },
+    Cells { start: i64, capacity: usize, joins: Joins },
+    Deque { capacity: usize, reach: usize },
 }
 
-/// What came of it.
-pub struct Repaired {
-    /// Of all operations, or as far as it came.
+/// The result of order repair.
+pub struct RepairResult {
+    /// A linearization, or the prefix that was built before the solver got stuck.
     pub order: Vec<u32>,
     pub steps: u64,
-    /// The operation beyond which it did not come.
+    /// The operation whose completion the solver could not get past.
     pub stuck: Option<u32>,
-    /// Operations that prove that there is no order; none where nothing does.
+    /// Operations that prove that there is no linearization. Empty if there is no proof.
     pub proof: Vec<u32>,
 }
 
-/// What an order is played on.
+/// An object on which an order is replayed.
 trait Object {
-    /// Lets it take effect; or else says what would have to be otherwise, and answers false.
-    fn play(&mut self, each: u32, lineup: &Lineup, remedies: &mut Remedies) -> bool;
+    /// Applies the operation and returns true, or adds the constraints that could enable it to `clause` and returns
+    /// false.
+    fn apply(&mut self, each: u32, candidate: &CandidateOrder, clause: &mut Clause) -> bool;
 
-    /// Takes back the last one.
+    /// Undoes the last operation.
     fn undo(&mut self, each: u32);
 
-    /// The operation of the shard that this one is about.
-    fn about(&self, each: u32) -> u32 {
+    /// Returns the subhistory's operation for `each`, which may be synthetic.
+    fn original_of(&self, each: u32) -> u32 {
         each
     }
 
-    /// The operations of the shard for which these were played.
-    fn witness(&self, played: Vec<u32>) -> Vec<u32> {
-        played
+    /// Returns the subhistory's operations for a replayed order.
+    fn witness(&self, applied: Vec<u32>) -> Vec<u32> {
+        applied
     }
 }
 
-/// Looks for an order of a shard.
-pub fn repair<E>(shard: &Shard, facts: &Facts, kind: &Kind, poll: Poll<E>) -> Result<Repaired, E> {
+/// Runs order repair on a subhistory.
+pub fn repair<E>(shard: &Shard, facts: &Facts, kind: &Kind, poll: Poll<E>) -> Result<RepairResult, E> {
     let of = |&form: &u32| &facts.all[facts.starts[form as usize] as usize..facts.starts[form as usize + 1] as usize];
     let optional: Vec<bool> = shard.form.iter().map(|&form| facts.optional[form as usize]).collect();
     let facts: Vec<&[Fact]> = shard.form.iter().map(of).collect();
     let place = |&at: &i64| u32::try_from(at).unwrap_or(NONE);
     let mut spans: Vec<_> = shard.began.iter().map(place).zip(shard.ended.iter().map(place)).collect();
     match kind {
-        Kind::Cells { start, room, joins } => {
+        Kind::Cells { start, capacity, joins } => {
             let cells = cells::Cells::new(&facts, &spans, *start, joins, poll)?;
-            if *room == 0 {
-                return solved(cells, &spans, optional, shard.steps_max, poll);
+            if *capacity == 0 {
+                return solve(cells, &spans, optional, shard.steps_max, poll);
             }
-            let cache = cache::Cache::new(cells, &facts, &spans, *start, *room, poll)?;
-            solved(cache, &spans, optional, shard.steps_max, poll)
+            let cache = cache::Cache::new(cells, &facts, &spans, *start, *capacity, poll)?;
+            solve(cache, &spans, optional, shard.steps_max, poll)
         }
-        Kind::Row { room, reach } => {
-            let row = row::Row::new(&facts, &mut spans, *room, *reach, poll)?;
-            solved(row, &spans, optional, shard.steps_max, poll)
+        Kind::Deque { capacity, reach } => {
+            let deque = deque::Deque::new(&facts, &mut spans, *capacity, *reach, poll)?;
+            solve(deque, &spans, optional, shard.steps_max, poll)
         }
     }
 }
 
-fn solved<E>(
+fn solve<E>(
     object: impl Object,
     spans: &[(u32, u32)],
     optional: Vec<bool>,
     steps_max: u64,
     poll: Poll<E>,
-) -> Result<Repaired, E> {
+) -> Result<RepairResult, E> {
     poll()?;
-    let lineup = Lineup::new(spans, optional);
+    let candidate = CandidateOrder::new(spans, optional);
     poll()?;
-    Solver::new(object, lineup).run(steps_max, poll)
+    Solver::new(object, candidate).run(steps_max, poll)
 }

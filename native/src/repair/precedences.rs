@@ -1,32 +1,32 @@
-//! What has been settled about who comes before whom, why, and what follows from it.
+//! The solver's trail: the precedences that were decided or implied, with their reasons, and conflict analysis.
 
 use std::collections::BTreeSet;
 
-use super::lineup::Lineup;
-use super::remedies::Remedies;
+use super::clause::Clause;
+use super::order::CandidateOrder;
 use super::NONE;
 
-/// The last choice that a precedence rests on, from 1, and its number among those that do.
-pub type Name = (u32, u32);
+/// Identifies a precedence by its decision level (from 1, or 0 if it needs no decision) and its index in that level.
+pub type PrecedenceId = (u32, u32);
 
-const BY_TIME: Name = (NONE, NONE);
+const BY_TIME: PrecedenceId = (NONE, NONE);
 
 struct Precedence {
     first: u32,
     second: u32,
-    reasons: Vec<Name>,
-    /// The remedies without which it follows, and its proof.
-    unless: Remedies,
+    reasons: Vec<PrecedenceId>,
+    /// The costly constraints that were ignored in deriving it, and its proof.
+    unless: Clause,
 }
 
 pub struct Precedences {
     levels: Vec<Vec<Precedence>>,
-    behind: Vec<Vec<(u32, Name)>>,
+    behind: Vec<Vec<(u32, PrecedenceId)>>,
     ahead: Vec<Vec<u32>>,
-    /// Of each operation: the last walk that reached it, from where, and by what.
-    reached: Vec<(u64, u32, Name)>,
+    /// For each operation: the last traversal that reached it, its predecessor, and the precedence used.
+    reached: Vec<(u64, u32, PrecedenceId)>,
     walks: u64,
-    /// How many operations the walks came by.
+    /// The number of operations that were visited or replayed.
     pub work: u64,
 }
 
@@ -36,19 +36,19 @@ impl Precedences {
         Self { levels: vec![vec![]], behind, ahead, reached: vec![(0, 0, BY_TIME); count], walks: 0, work: 0 }
     }
 
-    /// Settles a pair by choice.
+    /// Adds a precedence as a decision, which opens a new level.
     pub fn choose(&mut self, first: u32, second: u32) {
         self.levels.push(vec![]);
-        self.add(self.levels.len() - 1, Precedence { first, second, reasons: vec![], unless: Remedies::default() });
+        self.add(self.levels.len() - 1, Precedence { first, second, reasons: vec![], unless: Clause::default() });
     }
 
-    /// Settles a pair that follows from others.
-    pub fn conclude(&mut self, first: u32, second: u32, reasons: Vec<Name>, mut unless: Remedies) {
+    /// Adds a precedence that is implied by `reasons`.
+    pub fn conclude(&mut self, first: u32, second: u32, reasons: Vec<PrecedenceId>, mut unless: Clause) {
         let level = reasons.iter().map(|name| name.0).max().unwrap_or(0);
         for &name in reasons.iter().filter(|_| level == 0) {
             unless.extend(&self.named(name).unless);
         }
-        self.add(level as usize, Precedence { first, second, reasons, unless: unless.tidied() });
+        self.add(level as usize, Precedence { first, second, reasons, unless: unless.normalize() });
     }
 
     fn add(&mut self, level: usize, precedence: Precedence) {
@@ -58,11 +58,11 @@ impl Precedences {
         self.levels[level].push(precedence);
     }
 
-    fn named(&self, (level, number): Name) -> &Precedence {
+    fn named(&self, (level, number): PrecedenceId) -> &Precedence {
         &self.levels[level as usize][number as usize]
     }
 
-    /// Takes back this choice and all later ones; 0 is everything.
+    /// Removes this decision level and all later ones. Level 0 removes everything.
     pub fn retract(&mut self, level: u32) {
         for Precedence { first, second, .. } in self.levels.drain(level as usize..).flatten() {
             self.behind[first as usize].retain(|&(other, _)| other != second);
@@ -74,23 +74,29 @@ impl Precedences {
         self.levels.resize_with(self.levels.len().max(1), Vec::new);
     }
 
-    /// Whether `from` has to come before `to`, as it does now; adds why to `reasons`.
-    pub fn leads(&mut self, from: u32, to: u32, lineup: &Lineup, reasons: &mut Vec<Name>) -> bool {
+    /// Returns whether precedences and real time force `from` before `to`. If so, adds the precedences to `reasons`.
+    pub fn must_precede(
+        &mut self,
+        from: u32,
+        to: u32,
+        candidate: &CandidateOrder,
+        reasons: &mut Vec<PrecedenceId>,
+    ) -> bool {
         self.walks += 1;
         let (walk, mut soonest) = (self.walks, from);
         self.reached[from as usize].0 = walk;
-        let until = lineup.order.len().min(lineup.place(to) as usize);
-        for &each in &lineup.order[lineup.place(from) as usize..until] {
+        let until = candidate.order.len().min(candidate.place(to) as usize);
+        for &each in &candidate.order[candidate.place(from) as usize..until] {
             self.work += 1;
-            if lineup.ended(soonest) < lineup.began(each) {
+            if candidate.ended(soonest) < candidate.began(each) {
                 self.reached[each as usize] = (walk, soonest, BY_TIME);
             } else if self.reached[each as usize].0 != walk {
                 continue;
             }
-            if lineup.ended(each) < lineup.ended(soonest) {
+            if candidate.ended(each) < candidate.ended(soonest) {
                 soonest = each;
             }
-            if lineup.ended(each) < lineup.began(to) {
+            if candidate.ended(each) < candidate.began(to) {
                 self.reached[to as usize] = (walk, each, BY_TIME);
             }
             for &(other, name) in &self.behind[each as usize] {
@@ -111,47 +117,48 @@ impl Precedences {
         false
     }
 
-    /// Moves `first`, with all that has to come before it, to where `second` stands; answers how many those are.
-    pub fn bring_forward(&mut self, first: u32, second: u32, lineup: &mut Lineup) -> usize {
+    /// Moves `first` and all its required predecessors in front of `second`, and returns how many operations moved.
+    pub fn bring_forward(&mut self, first: u32, second: u32, candidate: &mut CandidateOrder) -> usize {
         self.walks += 1;
         self.reached[first as usize].0 = self.walks;
-        let (low, high) = (lineup.place(second) as usize, lineup.place(first) as usize);
+        let (low, high) = (candidate.place(second) as usize, candidate.place(first) as usize);
         let (mut moved, mut latest) = (vec![], 0);
         for at in (low..=high).rev() {
-            let each = lineup.order[at];
-            if self.reached[each as usize].0 == self.walks || lineup.ended(each) < latest {
-                latest = latest.max(lineup.began(each));
+            let each = candidate.order[at];
+            if self.reached[each as usize].0 == self.walks || candidate.ended(each) < latest {
+                latest = latest.max(candidate.began(each));
                 self.ahead[each as usize].iter().for_each(|&other| self.reached[other as usize].0 = self.walks);
                 moved.push(each);
             } else {
-                lineup.order[at + moved.len()] = each;
+                candidate.order[at + moved.len()] = each;
             }
         }
         moved.reverse();
-        lineup.order[low..low + moved.len()].copy_from_slice(&moved);
-        (low..=high).for_each(|at| lineup.places[lineup.order[at] as usize] = at as u32);
+        candidate.order[low..low + moved.len()].copy_from_slice(&moved);
+        (low..=high).for_each(|at| candidate.places[candidate.order[at] as usize] = at as u32);
         moved.len()
     }
 
-    /// These cannot all hold: takes back the last choice among them, and answers what is learnt; no pair where there is none.
-    pub fn learn(&mut self, reasons: Vec<Name>, mut lesson: Remedies) -> Remedies {
-        let (mut left, mut pairs, mut last) = (BTreeSet::from_iter(reasons), vec![], None);
+    /// Analyzes a conflict between `reasons`: undoes its latest decision and returns the learned clause, which may be
+    /// empty.
+    pub fn learn(&mut self, reasons: Vec<PrecedenceId>, mut learned: Clause) -> Clause {
+        let (mut left, mut constraints, mut last) = (BTreeSet::from_iter(reasons), vec![], None);
         while let Some(name) = left.pop_last() {
             let precedence = self.named(name);
             if name.0 == 0 {
-                lesson.extend(&precedence.unless);
+                learned.extend(&precedence.unless);
             } else if last.is_none() && left.last().is_some_and(|other| other.0 == name.0) {
-                lesson.extend(&precedence.unless);
+                learned.extend(&precedence.unless);
                 left.extend(&precedence.reasons);
             } else {
                 last = last.or(Some(name.0));
-                lesson.proof.extend([precedence.first, precedence.second]);
-                pairs.push((0, precedence.second, precedence.first));
+                learned.proof.extend([precedence.first, precedence.second]);
+                constraints.push((0, precedence.second, precedence.first));
             }
         }
         self.retract(last.unwrap_or(0));
-        let mut lesson = lesson.tidied();
-        lesson.pairs.splice(..0, pairs);
-        lesson
+        let mut learned = learned.normalize();
+        learned.constraints.splice(..0, constraints);
+        learned
     }
 }

@@ -1,71 +1,71 @@
-//! Plays the order, mends what goes wrong, and learns from remedies that exclude each other.
+//! The main loop of order repair: replay the order, fix the first failure, and learn a clause from each conflict.
 
 use rustc_hash::FxHashMap;
 
-use super::lineup::Lineup;
-use super::precedences::{Name, Precedences};
-use super::remedies::{Pair, Remedies, DEAR};
-use super::{Object, Poll, Repaired, NONE};
+use super::clause::{Clause, Constraint, HIGH_COST};
+use super::order::CandidateOrder;
+use super::precedences::{PrecedenceId, Precedences};
+use super::{Object, Poll, RepairResult, NONE};
 
-/// After so many operations all that was settled and learnt is forgotten; the order stays.
-const MEMORY: usize = 1 << 12;
-/// So many operations are played or walked by in one step.
-pub const STEP: u64 = 1 << 8;
-/// One of so many parts of the steps may go into one place, and each end that is passed earns so many again.
-pub const PATIENCE: u64 = 16;
-/// Until so many conflicts at one end, dear remedies are used only where no others will do.
-const THRIFT: u64 = 100;
-/// Until so many, the same holds for those that cost `FAR` more than the cheapest.
-const CAUTION: u64 = 1_000;
-const FAR: u64 = 8 * DEAR;
-/// After so many conflicts all choices are made anew.
-const RESTART: u64 = 40;
-/// What a remedy costs more for each time that it was chosen.
-const WEARINESS: u64 = 8;
+/// After this many operations, all precedences and learned clauses are discarded. The order is unchanged.
+const FORGET_INTERVAL: usize = 1 << 12;
+/// Number of operations replayed or visited that count as one step.
+pub const WORK_PER_STEP: u64 = 1 << 8;
+/// One position may use the step limit divided by this. Each completion passed adds this many steps to the allowance.
+pub const STALL_DIVISOR: u64 = 16;
+/// Up to this many conflicts at one completion, high-cost constraints are a last resort.
+const CHEAP_CONFLICTS_MAX: u64 = 100;
+/// Up to this many conflicts, constraints that cost `FAR_COST` more than the cheapest are also a last resort.
+const NEAR_CONFLICTS_MAX: u64 = 1_000;
+const FAR_COST: u64 = 8 * HIGH_COST;
+/// Number of conflicts between restarts, which undo all decisions.
+const RESTART_CONFLICTS: u64 = 40;
+/// Cost added to a constraint for each time that it was chosen.
+const REUSE_PENALTY: u64 = 8;
 
 pub struct Solver<O> {
     object: O,
-    lineup: Lineup,
+    candidate: CandidateOrder,
     precedences: Precedences,
-    played: usize,
-    lessons: Vec<Remedies>,
-    /// For an operation: the lessons that may be broken when it is moved forward.
+    applied: usize,
+    learned_clauses: Vec<Clause>,
+    /// For each operation, the learned clauses that may become violated when it moves forward.
     watched: FxHashMap<u32, Vec<usize>>,
-    doubted: Vec<usize>,
-    /// Since the last end was passed.
+    unchecked: Vec<usize>,
+    /// The number of conflicts since the last completion was passed.
     conflicts: u64,
     chosen: FxHashMap<(u32, u32), u64>,
 }
 
 impl<O: Object> Solver<O> {
-    pub fn new(object: O, lineup: Lineup) -> Self {
-        let precedences = Precedences::new(lineup.places.len());
-        let (lessons, watched, doubted, chosen) = Default::default();
-        Solver { object, lineup, precedences, played: 0, lessons, watched, doubted, conflicts: 0, chosen }
+    pub fn new(object: O, candidate: CandidateOrder) -> Self {
+        let precedences = Precedences::new(candidate.places.len());
+        let (learned_clauses, watched, unchecked, chosen) = Default::default();
+        Solver { object, candidate, precedences, applied: 0, learned_clauses, watched, unchecked, conflicts: 0, chosen }
     }
 
-    pub fn run<E>(mut self, steps_max: u64, poll: Poll<E>) -> Result<Repaired, E> {
+    pub fn run<E>(mut self, steps_max: u64, poll: Poll<E>) -> Result<RepairResult, E> {
         let (mut forgotten, mut polled, mut stuck) = (0, 0, None);
-        let mut limit = steps_max / PATIENCE;
+        let mut limit = steps_max / STALL_DIVISOR;
         loop {
             if self.steps() >= polled + 256 {
                 polled = self.steps();
                 poll()?;
             }
-            if let Some(remedies) = self.broken_lesson().or_else(|| self.play()) {
-                let mended = if self.steps() < limit { self.mend(remedies) } else { Err(vec![]) };
-                if let Err(proof) = mended {
+            if let Some(clause) = self.violated_clause().or_else(|| self.apply()) {
+                let fixed = if self.steps() < limit { self.fix(clause) } else { Err(vec![]) };
+                if let Err(proof) = fixed {
                     return Ok(self.outcome(stuck, proof));
                 }
-            } else if let Some(&next) = self.lineup.due.get(self.lineup.passed) {
-                if self.played >= forgotten + MEMORY {
-                    forgotten = self.played;
+            } else if let Some(&next) = self.candidate.due.get(self.candidate.passed) {
+                if self.applied >= forgotten + FORGET_INTERVAL {
+                    forgotten = self.applied;
                     self.precedences.retract(0);
-                    (self.lessons, self.watched, self.chosen) = Default::default();
+                    (self.learned_clauses, self.watched, self.chosen) = Default::default();
                 }
-                limit = steps_max.min(limit + PATIENCE).min(self.steps() + steps_max / PATIENCE);
+                limit = steps_max.min(limit + STALL_DIVISOR).min(self.steps() + steps_max / STALL_DIVISOR);
                 (stuck, self.conflicts) = (Some(next), 0);
-                self.lineup.advance();
+                self.candidate.advance();
             } else {
                 return Ok(self.outcome(None, vec![]));
             }
@@ -73,102 +73,115 @@ impl<O: Object> Solver<O> {
     }
 
     fn steps(&self) -> u64 {
-        self.precedences.work / STEP
+        self.precedences.work / WORK_PER_STEP
     }
 
-    fn outcome(self, stuck: Option<u32>, proof: Vec<u32>) -> Repaired {
-        let played = self.lineup.order[..self.played].iter().copied().filter(|&each| self.lineup.counts(each));
+    fn outcome(self, stuck: Option<u32>, proof: Vec<u32>) -> RepairResult {
+        let applied =
+            self.candidate.order[..self.applied].iter().copied().filter(|&each| self.candidate.takes_effect(each));
         let proof = proof.into_iter().filter(|&each| each != NONE);
-        let proof = proof.map(|each| self.object.about(each % self.lineup.count)).collect();
-        Repaired { order: self.object.witness(played.collect()), steps: self.steps(), stuck, proof }
+        let proof = proof.map(|each| self.object.original_of(each % self.candidate.count)).collect();
+        RepairResult { order: self.object.witness(applied.collect()), steps: self.steps(), stuck, proof }
     }
 
-    /// Plays the rest of the order, up to what is not possible.
-    fn play(&mut self) -> Option<Remedies> {
-        let mut remedies = Remedies::default();
-        while let Some(&each) = self.lineup.order.get(self.played) {
+    /// Replays the rest of the order, and returns the clause of the first impossible operation, if any.
+    fn apply(&mut self) -> Option<Clause> {
+        let mut clause = Clause::default();
+        while let Some(&each) = self.candidate.order.get(self.applied) {
             self.precedences.work += 1;
-            if self.lineup.counts(each) && !self.object.play(each, &self.lineup, &mut remedies) {
-                remedies.proof.push(each);
-                remedies.cancel(&self.lineup, each);
-                for pair in &mut remedies.pairs {
-                    pair.0 += WEARINESS * self.chosen.get(&(pair.1, pair.2)).unwrap_or(&0);
+            if self.candidate.takes_effect(each) && !self.object.apply(each, &self.candidate, &mut clause) {
+                clause.proof.push(each);
+                clause.cancel(&self.candidate, each);
+                for constraint in &mut clause.constraints {
+                    constraint.0 += REUSE_PENALTY * self.chosen.get(&(constraint.1, constraint.2)).unwrap_or(&0);
                 }
-                remedies.pairs.sort_unstable();
-                remedies.pairs.dedup();
-                return Some(remedies);
+                clause.constraints.sort_unstable();
+                clause.constraints.dedup();
+                return Some(clause);
             }
-            self.played += 1;
+            self.applied += 1;
         }
         None
     }
 
-    fn broken_lesson(&mut self) -> Option<Remedies> {
-        while let Some(&number) = self.doubted.last() {
-            let lesson = &self.lessons[number];
-            self.precedences.work += 1 + lesson.pairs.len() as u64 / 8;
-            let kept = lesson.pairs.iter().find(|pair| self.lineup.place(pair.1) < self.lineup.place(pair.2));
-            let Some(&(_, _, second)) = kept else { return Some(lesson.clone()) };
+    fn violated_clause(&mut self) -> Option<Clause> {
+        while let Some(&number) = self.unchecked.last() {
+            let learned = &self.learned_clauses[number];
+            self.precedences.work += 1 + learned.constraints.len() as u64 / 8;
+            let satisfied = learned
+                .constraints
+                .iter()
+                .find(|constraint| self.candidate.place(constraint.1) < self.candidate.place(constraint.2));
+            let Some(&(_, _, second)) = satisfied else { return Some(learned.clone()) };
             self.watched.entry(second).or_default().push(number);
-            self.doubted.pop();
+            self.unchecked.pop();
         }
         None
     }
 
-    /// Applies the first remedy that is left, or learns why none is; fails with a proof where no choice is to blame.
-    fn mend(&mut self, mut remedies: Remedies) -> Result<(), Vec<u32>> {
-        self.precedences.work += STEP / 8 + remedies.pairs.len() as u64;
-        let tried = self.affordable(&remedies.pairs);
+    /// Applies the cheapest feasible constraint, or learns a clause. Fails with a proof if the conflict needs no
+    /// decision.
+    fn fix(&mut self, mut clause: Clause) -> Result<(), Vec<u32>> {
+        self.precedences.work += WORK_PER_STEP / 8 + clause.constraints.len() as u64;
+        let tried = self.affordable(&clause.constraints);
         let mut reasons = vec![];
-        let mut is_free = |pair: &Pair| !self.precedences.leads(pair.2, pair.1, &self.lineup, &mut reasons);
-        let mut left = remedies.pairs.drain(..tried);
-        let found = left.find(|pair| is_free(pair));
-        let is_choice = left.any(|pair| pair.0 >= DEAR || is_free(&pair));
+        let mut is_free = |constraint: &Constraint| {
+            !self.precedences.must_precede(constraint.2, constraint.1, &self.candidate, &mut reasons)
+        };
+        let mut left = clause.constraints.drain(..tried);
+        let found = left.find(|constraint| is_free(constraint));
+        let is_choice = left.any(|constraint| constraint.0 >= HIGH_COST || is_free(&constraint));
         drop(left);
-        let Some((_, first, second)) = found else { return self.learn(reasons, remedies) };
+        let Some((_, first, second)) = found else { return self.learn(reasons, clause) };
         if is_choice {
             self.precedences.choose(first, second);
             *self.chosen.entry((first, second)).or_default() += 1;
         } else {
-            self.precedences.conclude(first, second, reasons, remedies);
+            self.precedences.conclude(first, second, reasons, clause);
         }
-        let place = self.lineup.place(second) as usize;
-        while self.played > place {
-            self.played -= 1;
-            let each = self.lineup.order[self.played];
-            if self.lineup.counts(each) {
+        let place = self.candidate.place(second) as usize;
+        while self.applied > place {
+            self.applied -= 1;
+            let each = self.candidate.order[self.applied];
+            if self.candidate.takes_effect(each) {
                 self.object.undo(each);
             }
         }
-        self.lineup.admit(first);
-        let moved = self.precedences.bring_forward(first, second, &mut self.lineup);
-        for each in &self.lineup.order[place..place + moved] {
-            self.doubted.extend(self.watched.remove(each).unwrap_or_default());
+        self.candidate.admit(first);
+        let moved = self.precedences.bring_forward(first, second, &mut self.candidate);
+        for each in &self.candidate.order[place..place + moved] {
+            self.unchecked.extend(self.watched.remove(each).unwrap_or_default());
         }
         Ok(())
     }
 
-    /// How many of these remedies are tried; the others are kept for when none of them will do.
-    fn affordable(&self, pairs: &[Pair]) -> usize {
-        let Some(&(least, ..)) = pairs.first().filter(|_| self.conflicts < CAUTION) else { return pairs.len() };
-        let bound = if least < DEAR && self.conflicts < THRIFT { DEAR } else { least + FAR };
-        pairs.partition_point(|pair| pair.0 < bound)
+    /// Returns how many of these constraints to try. The rest are deferred until all of those fail.
+    fn affordable(&self, constraints: &[Constraint]) -> usize {
+        let Some(&(least, ..)) = constraints.first().filter(|_| self.conflicts < NEAR_CONFLICTS_MAX) else {
+            return constraints.len();
+        };
+        let bound =
+            if least < HIGH_COST && self.conflicts < CHEAP_CONFLICTS_MAX { HIGH_COST } else { least + FAR_COST };
+        constraints.partition_point(|constraint| constraint.0 < bound)
     }
 
-    fn learn(&mut self, reasons: Vec<Name>, spared: Remedies) -> Result<(), Vec<u32>> {
-        let lesson = self.precedences.learn(reasons, spared);
-        if lesson.pairs.is_empty() {
-            return Err(lesson.proof);
+    fn learn(&mut self, reasons: Vec<PrecedenceId>, deferred: Clause) -> Result<(), Vec<u32>> {
+        let learned = self.precedences.learn(reasons, deferred);
+        if learned.constraints.is_empty() {
+            return Err(learned.proof);
         }
         self.conflicts += 1;
-        let is_kept = lesson.pairs.iter().any(|pair| self.lineup.place(pair.1) < self.lineup.place(pair.2));
-        if is_kept || [THRIFT, CAUTION].contains(&self.conflicts) {
+        let is_satisfied = learned
+            .constraints
+            .iter()
+            .any(|constraint| self.candidate.place(constraint.1) < self.candidate.place(constraint.2));
+        if is_satisfied || [CHEAP_CONFLICTS_MAX, NEAR_CONFLICTS_MAX].contains(&self.conflicts) {
             self.precedences.retract(0);
-        } else if self.conflicts % RESTART == 0 {
+        } else if self.conflicts % RESTART_CONFLICTS == 0 {
             self.precedences.retract(1);
         }
-        self.doubted.push(self.lessons.len());
-        self.lessons.push(lesson);
+        self.unchecked.push(self.learned_clauses.len());
+        self.learned_clauses.push(learned);
         Ok(())
     }
 }

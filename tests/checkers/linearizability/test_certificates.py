@@ -9,13 +9,16 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from upheld import check_linearizability
-from upheld.checkers.linearizability import Linearizable, bounds, engine, search
-from upheld.checkers.linearizability.beam.retreats import Swept
+from upheld import check_linearizability, native
+from upheld.checkers.linearizability import Linearizable, bounds, progress
+from upheld.checkers.linearizability.beam import strategy as beam
+from upheld.checkers.linearizability.explain.shrink import Shrinker
+from upheld.checkers.linearizability.facts import facts_of
 from upheld.checkers.linearizability.prepare import prepare
-from upheld.checkers.linearizability.reduce import Reducer
-from upheld.checkers.linearizability.repair import Repaired, facts_of, follows
-from upheld.checkers.linearizability.shortcuts import attempts, sweeping
+from upheld.checkers.linearizability.repair import strategy as repair
+from upheld.checkers.linearizability.replay import follows
+from upheld.checkers.linearizability.result import StrategyResult
+from upheld.checkers.linearizability.search import algorithm as search
 from upheld.checkers.linearizability.transitions import outcomes
 from upheld.histories.event import Kind
 from upheld.histories.history import History
@@ -27,39 +30,42 @@ from upheld.testing.execution import Execution, Use
 
 RIGHT = parse("0 invoke set 1\n1 invoke get\n0 ok set\n1 ok get 1")
 CHECKER = Linearizable("lossy-map", engine="pure")
+needs_core = pytest.mark.skipif(native.core is None, reason="the beam search is in the Rust core only")
 
 
 @pytest.mark.parametrize("spoilt", [lambda way: way[::-1], lambda way: way[:1], lambda way: way + way[-1:]])
 def test_a_search_that_finds_a_wrong_order(spoilt, monkeypatch) -> None:
-    way = search.Configuration.way
-    monkeypatch.setattr(search.Configuration, "way", lambda self: spoilt(way(self)))
-    with pytest.raises(Contradiction, match="the search found an order that the model does not follow"):
+    way = search.Configuration.path
+    monkeypatch.setattr(search.Configuration, "path", lambda self: spoilt(way(self)))
+    with pytest.raises(Contradiction, match="the search found an order that the model rejects"):
         CHECKER.check(RIGHT)
 
 
 @pytest.mark.parametrize("order", [[1, 0], [0], [0, 1, 1]])
 def test_a_repair_that_does(order, monkeypatch) -> None:
-    monkeypatch.setattr(attempts, "SOME", 0)
-    monkeypatch.setattr(engine, "repair", lambda *_: Repaired(order, 1, None, ()))
-    with pytest.raises(Contradiction, match="does not hold when it is replayed"):
+    monkeypatch.setattr(progress, "SHORT_OPERATIONS_MAX", 0)
+    monkeypatch.setattr(repair, "repair", lambda *_: StrategyResult(outcome="upheld", steps=1, order=order))
+    with pytest.raises(Contradiction, match="fails when it is replayed"):
         CHECKER.check(RIGHT)
 
 
+@needs_core
 def test_a_beam_that_does(monkeypatch) -> None:
-    monkeypatch.setattr(attempts, "SOME", 0)
-    monkeypatch.setattr(sweeping, "order_of", lambda *_: np.array([0, 1, 2]))
+    monkeypatch.setattr(progress, "SHORT_OPERATIONS_MAX", 0)
+    monkeypatch.setattr(beam, "expand_moves", lambda *_: np.array([0, 1, 2]))
     evicted = parse("0 invoke put x: 1\n1 invoke put y: 2\n0 ok put\n1 ok put\n0 invoke get x:\n0 ok get x: 1")
-    with pytest.raises(Contradiction, match="does not hold when it is replayed"):
+    with pytest.raises(Contradiction, match="fails when it is replayed"):
         Linearizable(MODELS["lru-cache"](1)).check(evicted)
 
 
-@pytest.mark.parametrize(("order", "words"), [([0, 2, 1], "keep real time"), ([1, 0, 2], "are not what")])
-def test_a_sweep_of_sums_that_does(order, words, monkeypatch) -> None:
-    monkeypatch.setattr(attempts, "_short", lambda _: 1)
-    monkeypatch.setattr(engine, "sweep_sums", lambda *_: Swept(np.array(order), 1, None))
+@pytest.mark.parametrize(("order", "words"), [([0, 2, 1], "violates real time"), ([1, 0, 2], "the model rejects")])
+@needs_core
+def test_a_beam_of_sums_that_does(order, words, monkeypatch) -> None:
+    monkeypatch.setattr(progress, "_short_step_limit", lambda _: 1)
+    monkeypatch.setattr(beam, "find_sums_orders", lambda *_: [StrategyResult(outcome="upheld", steps=1, order=order)])
     added = parse("0 invoke add 2\n1 invoke add 3\n0 ok add\n1 ok add\n0 invoke read\n0 ok read 4")
     with pytest.raises(Contradiction, match=words):
-        Linearizable("counter", engine="pure").check(added)
+        Linearizable("counter").check(added)
 
 
 def test_a_search_that_overlooks_an_order_names_the_history_to_send(monkeypatch) -> None:
@@ -77,21 +83,21 @@ def counted(first, last):
 
 
 def test_a_story_that_begins_with_a_read_is_refuted_from_what_that_found(monkeypatch) -> None:
-    monkeypatch.setattr(attempts, "FEW", 0)
+    monkeypatch.setattr(progress, "EXPLAIN_OPERATIONS_MAX", 0)
     assert len(Linearizable("counter").check(counted(5, 8)).anomaly.operations) == 3
-    reduced = Reducer.reduced
+    shrink = Shrinker.shrink
 
     def spoilt(self, place):
-        found = reduced(self, place)
-        return replace(found, kept=found.kept[:1] + found.kept[2:])
+        found = shrink(self, place)
+        return replace(found, selected=found.selected[:1] + found.selected[2:])
 
-    monkeypatch.setattr(Reducer, "reduced", spoilt)
+    monkeypatch.setattr(Shrinker, "shrink", spoilt)
     with pytest.raises(Contradiction, match="brute force finds an order from there"):
         Linearizable("counter").check(counted(5, 5))  # without the addition both reads are right
 
 
 def test_bounds_that_blame_a_right_read(monkeypatch) -> None:
-    monkeypatch.setattr(bounds, "SOME", 0)
+    monkeypatch.setattr(bounds, "SHORT_OPERATIONS_MAX", 0)
     monkeypatch.setattr(bounds._Sums, "_too_high", lambda *_: (3, 1))
     with pytest.raises(Contradiction, match="the updates around that read add up to it"):
         Linearizable("counter").check(counted(5, 7))
@@ -115,11 +121,11 @@ def test_facts_follow_each_other_as_the_model_has_it(name, size) -> None:
         keys = "xyz" if name == "lru-cache" else [None]
         calls = [WORKLOADS[name].ask(rng.getrandbits(12), rng.choice(keys), 1 + at, model.initial()) for at in range(5)]
         case = prepare(Execution(model, [Use(call, 0, 0, 0, Kind.OK) for call in calls], 1).history(), model)
-        facts, (shard,) = facts_of(model, [*case.forms], "nothing"), case.shards
-        for forms in {*permutations(shard.form.tolist())}:
+        facts, (subhistory,) = facts_of(model, [*case.signatures], "nothing"), case.subhistories
+        for signatures in {*permutations(subhistory.signature.tolist())}:
             states = [model.initial()]
-            for form in forms:
-                states = [after for state in states for after in outcomes(model, state, case.forms[form])]
-            assert follows(facts, np.array(forms)) == bool(states)
+            for signature in signatures:
+                states = [after for state in states for after in outcomes(model, state, case.signatures[signature])]
+            assert follows(facts, np.array(signatures)) == bool(states)
             met.add(bool(states))
     assert met == {True, False}

@@ -45,7 +45,7 @@ def test_a_wrong_one_is_refuted_by_three_operations(made, model, anomaly, values
 
 def test_a_sum_that_no_additions_make_refutes_a_counter_without_a_search(made) -> None:
     verdict = check_linearizability(made("counter", anomaly="stale-read"))
-    assert (word(verdict), verdict.method) == ("refuted", "the bounds of a sum")
+    assert (word(verdict), verdict.method) == ("refuted", "bounds on a sum")
 
 
 @pytest.mark.parametrize("engine", ["native", "pure"])

@@ -1,123 +1,134 @@
-//! Carries the best guesses from end to end.
+//! The main loop of the beam search for caches, which carries the best candidates from one deadline to the next.
 
 use std::mem::take;
 
 use rustc_hash::FxHashSet;
 
-use super::guess::{CacheGuess, Trail};
-use super::moment::CacheMoment;
-use super::risks::Risks;
+use super::candidate::{CacheCandidate, Trail};
+use super::cursor::Cursor;
+use super::scoring::Scorer;
 use super::{CacheCall, HIT, MISS, NEVER, PUT};
-use crate::beam::retreats::{Retreats, Swept};
+use crate::beam::backtracking::{Backtracking, BeamResult};
 use crate::repair::Poll;
 
-struct Mark {
+struct Checkpoint {
     passed: usize,
     open: Vec<u32>,
     begun: usize,
-    guesses: Vec<CacheGuess>,
+    candidates: Vec<CacheCandidate>,
     trail: usize,
 }
 
 struct Beam<'a> {
-    at: CacheMoment<'a>,
-    risks: Risks,
-    guesses: Vec<CacheGuess>,
+    at: Cursor<'a>,
+    scorer: Scorer,
+    candidates: Vec<CacheCandidate>,
     passed: usize,
     trail: Trail,
-    retreats: Retreats<Mark>,
+    backtracking: Backtracking<Checkpoint>,
 }
 
-/// Looks for deeds by which all operations have their places.
-pub fn sweep<E>(rows: &[CacheCall], room: usize, steps_max: u64, poll: Poll<E>) -> Result<Swept, E> {
-    let at = CacheMoment::new(rows, room);
-    let (risks, guesses) = (Risks::new(&at), vec![CacheGuess::first(&at)]);
-    let retreats = Retreats::new(steps_max, (room as u64 * risks.span).saturating_pow(2));
-    Beam { at, risks, guesses, passed: 0, trail: Trail::default(), retreats }.run(poll)
+/// Searches for moves that give every operation a position. Returns them as flattened (operation, time) pairs.
+pub fn search<E>(rows: &[CacheCall], capacity: usize, steps_max: u64, poll: Poll<E>) -> Result<BeamResult, E> {
+    let at = Cursor::new(rows, capacity);
+    let (scorer, candidates) = (Scorer::new(&at), vec![CacheCandidate::first(&at)]);
+    let backtracking = Backtracking::new(steps_max, (capacity as u64 * scorer.span).saturating_pow(2));
+    Beam { at, scorer, candidates, passed: 0, trail: Trail::default(), backtracking }.run(poll)
 }
 
 impl Beam<'_> {
-    fn run<E>(mut self, poll: Poll<E>) -> Result<Swept, E> {
-        let (ends, gap) = (ends(self.at.rows), 4 + self.at.room + self.risks.span as usize / 8);
+    fn run<E>(mut self, poll: Poll<E>) -> Result<BeamResult, E> {
+        let (ends, gap) = (ends(self.at.rows), 4 + self.at.capacity + self.scorer.span as usize / 8);
         while self.passed < ends.len() {
-            if self.retreats.is_over() {
-                let stuck = Some(ends[self.retreats.furthest].1);
-                return Ok(Swept { deeds: vec![], steps: self.retreats.steps(), stuck });
+            if self.backtracking.is_over() {
+                let stuck = Some(ends[self.backtracking.furthest].1);
+                return Ok(BeamResult { moves: vec![], steps: self.backtracking.steps(), stuck });
             }
             if self.passed % gap == 0 {
-                self.mark();
+                self.checkpoint();
             }
-            self.guesses = self.passing(ends[self.passed].0, poll)?;
-            self.guesses.iter_mut().for_each(|guess| guess.settle(&self.at, &mut self.trail));
+            self.candidates = self.passing(ends[self.passed].0, poll)?;
+            self.candidates.iter_mut().for_each(|candidate| candidate.settle(&self.at, &mut self.trail));
             self.passed += 1;
-            if self.guesses.is_empty() {
+            if self.candidates.is_empty() {
                 self.go_back();
             } else {
-                self.retreats.reach(self.passed);
+                self.backtracking.reach(self.passed);
             }
         }
-        let (mut deeds, mut link) = (vec![], self.guesses[0].trail);
+        let (mut moves, mut link) = (vec![], self.candidates[0].trail);
         while link != NEVER {
             let [before, each, time] = self.trail[link as usize];
-            deeds.push([each, time]);
+            moves.push([each, time]);
             link = before;
         }
-        deeds.reverse();
-        Ok(Swept { deeds: deeds.into_flattened(), steps: self.retreats.steps(), stuck: None })
+        moves.reverse();
+        Ok(BeamResult { moves: moves.into_flattened(), steps: self.backtracking.steps(), stuck: None })
     }
 
-    fn mark(&mut self) {
-        let (open, guesses) = (self.at.open.clone(), self.guesses.clone());
-        self.retreats.mark(Mark { passed: self.passed, open, begun: self.at.begun, guesses, trail: self.trail.len() });
+    fn checkpoint(&mut self) {
+        let (open, candidates) = (self.at.open.clone(), self.candidates.clone());
+        self.backtracking.checkpoint(Checkpoint {
+            passed: self.passed,
+            open,
+            begun: self.at.begun,
+            candidates,
+            trail: self.trail.len(),
+        });
     }
 
     fn go_back(&mut self) {
-        let mark = self.retreats.back();
-        (self.passed, self.at.open, self.at.begun, self.guesses) = (mark.passed, mark.open, mark.begun, mark.guesses);
-        self.trail.truncate(mark.trail);
+        let checkpoint = self.backtracking.back();
+        (self.passed, self.at.open, self.at.begun, self.candidates) =
+            (checkpoint.passed, checkpoint.open, checkpoint.begun, checkpoint.candidates);
+        self.trail.truncate(checkpoint.trail);
     }
 
-    fn passing<E>(&mut self, now: u32, poll: Poll<E>) -> Result<Vec<CacheGuess>, E> {
-        let (mut guesses, puts) = (take(&mut self.guesses), self.at.advance(now));
-        let (at, retreats) = (&self.at, &mut self.retreats);
-        guesses.iter_mut().for_each(|guess| guess.owed.extend(puts.clone()));
-        retreats.spend(4 * guesses.len(), poll)?;
-        if guesses.iter().all(|guess| guess.is_in_time(at) && !guess.lets_pass(at)) {
-            return Ok(guesses);
+    /// Returns the best candidates that meet all deadlines at `now`. Each round adds one move to the unfinished ones.
+    fn passing<E>(&mut self, now: u32, poll: Poll<E>) -> Result<Vec<CacheCandidate>, E> {
+        let (mut candidates, puts) = (take(&mut self.candidates), self.at.advance(now));
+        let (at, backtracking) = (&self.at, &mut self.backtracking);
+        candidates.iter_mut().for_each(|candidate| candidate.unplaced.extend(puts.clone()));
+        backtracking.spend(4 * candidates.len(), poll)?;
+        if candidates.iter().all(|candidate| candidate.meets_deadlines(at) && !candidate.has_expiring_move(at)) {
+            return Ok(candidates);
         }
-        self.risks.look_ahead(now, retreats.failures);
-        let (width, mut spare_rounds) = (1 << retreats.doublings(), 1 + retreats.doublings() as i32 / 2);
+        self.scorer.look_ahead(now, backtracking.failures);
+        let (width, mut spare_rounds) = (1 << backtracking.doublings(), 1 + backtracking.doublings() as i32 / 2);
         let (mut passing, mut seen) = (vec![], FxHashSet::default());
-        for _ in 0..8 + 2 * at.room {
+        for _ in 0..8 + 2 * at.capacity {
             let mut busy = vec![];
-            for mut guess in guesses.drain(..) {
-                retreats.spend(8 + at.room + at.open.len() / 4 + (at.room * at.room + at.losing.len()) / 32, poll)?;
-                guess.risk = self.risks.of(&guess, at);
-                if !guess.is_in_time(at) {
-                    busy.push(guess);
+            for mut candidate in candidates.drain(..) {
+                backtracking.spend(
+                    8 + at.capacity + at.open.len() / 4 + (at.capacity * at.capacity + at.pending_put_keys.len()) / 32,
+                    poll,
+                )?;
+                candidate.score = self.scorer.of(&candidate, at);
+                if !candidate.meets_deadlines(at) {
+                    busy.push(candidate);
                 } else {
-                    busy.extend(guess.lets_pass(at).then(|| guess.clone()));
-                    passing.push(guess);
+                    busy.extend(candidate.has_expiring_move(at).then(|| candidate.clone()));
+                    passing.push(candidate);
                 }
             }
             keep_best(&mut passing, width);
             if let Some(worst) = passing.get(width - 1).filter(|_| !seen.is_empty()) {
-                busy.retain(|guess| guess.risk < worst.risk);
+                busy.retain(|candidate| candidate.score < worst.score);
             }
-            busy.retain(|guess| !seen.contains(&guess.identity()));
+            busy.retain(|candidate| !seen.contains(&candidate.identity()));
             keep_best(&mut busy, width);
             spare_rounds -= i32::from(!passing.is_empty());
             if busy.is_empty() || spare_rounds < 0 {
                 break;
             }
-            seen.extend(busy.iter().map(CacheGuess::identity));
-            busy.iter().for_each(|guess| guess.moves(at, width, &mut guesses));
+            seen.extend(busy.iter().map(CacheCandidate::identity));
+            busy.iter().for_each(|candidate| candidate.moves(at, width, &mut candidates));
         }
         Ok(passing)
     }
 }
 
-/// The times at which something is due, each with the last operation that is.
+/// Returns the distinct deadlines, each with the last operation that is due then.
 fn ends(rows: &[CacheCall]) -> Vec<(u32, u32)> {
     let due = (0..).zip(rows).filter(|(_, row)| matches!(row.role, PUT | HIT | MISS));
     let mut ends: Vec<(u32, u32)> = due.map(|(each, row)| (row.due, each)).collect();
@@ -126,18 +137,20 @@ fn ends(rows: &[CacheCall]) -> Vec<(u32, u32)> {
     ends
 }
 
-fn keep_best(guesses: &mut Vec<CacheGuess>, width: usize) {
-    guesses.sort_by_key(|guess| guess.risk);
+/// Keeps the `width` best distinct candidates. Those that repeat an `obligations` are included only if space remains.
+fn keep_best(candidates: &mut Vec<CacheCandidate>, width: usize) {
+    candidates.sort_by_key(|candidate| candidate.score);
     if width == 1 {
-        return guesses.truncate(1);
+        return candidates.truncate(1);
     }
-    let (mut outlooks, mut identities, mut alike) = (FxHashSet::default(), FxHashSet::default(), vec![]);
-    for guess in take(guesses) {
-        if guesses.len() < width && identities.insert(guess.identity()) {
-            (if outlooks.insert(guess.outlook()) { &mut *guesses } else { &mut alike }).push(guess);
+    let (mut seen_obligations, mut identities, mut alike) = (FxHashSet::default(), FxHashSet::default(), vec![]);
+    for candidate in take(candidates) {
+        if candidates.len() < width && identities.insert(candidate.identity()) {
+            (if seen_obligations.insert(candidate.obligations()) { &mut *candidates } else { &mut alike })
+                .push(candidate);
         }
     }
-    guesses.append(&mut alike);
-    guesses.truncate(width);
-    guesses.sort_by_key(|guess| guess.risk);
+    candidates.append(&mut alike);
+    candidates.truncate(width);
+    candidates.sort_by_key(|candidate| candidate.score);
 }

@@ -1,29 +1,39 @@
-//! An order for a cache that evicts.
+//! Beam search for an LRU cache with evictions.
+//!
+//! Most operations need no explicit position. A hit can go next to any use of its value while it is open. A miss can go
+//! wherever its key is absent. A put, with all its hits, can go directly before another put of its key. So the search
+//! chooses only a few operations as *moves*, and only when something is due. A candidate is the content of the cache
+//! after those moves. The caller places the remaining operations (`checkers/linearizability/beam/schedule.py`).
 
 mod beam;
-mod guess;
-mod moment;
-mod risks;
+mod candidate;
+mod cursor;
+mod scoring;
 mod upcoming;
 
-pub use beam::sweep;
+pub use beam::search;
 
-/// No operation; and where a pending one ends.
+/// Stands for "no operation", and for the completion time of a pending operation.
 const NEVER: u32 = u32::MAX;
 
 const PUT: u32 = 0;
 const HIT: u32 = 1;
 const MISS: u32 = 2;
-const LOST_PUT: u32 = 3;
-const LOST_GET: u32 = 4;
+/// A pending put whose value no get returned, and a pending get. Each may be applied once, at any later time.
+const PENDING_PUT: u32 = 3;
+const PENDING_GET: u32 = 4;
 
-/// An operation of the timetable.
+/// One operation of the schedule, which is in invocation order.
 pub struct CacheCall {
     role: u32,
+    /// The number of the key, from 0.
     key: u32,
+    /// For a hit, the put whose value it returned. Otherwise NEVER.
     source: u32,
     began: u32,
+    /// The time by which the operation and, for a put, all its hits have been invoked.
     whole: u32,
+    /// The completion time. For a put, the earliest completion among itself and its hits.
     due: u32,
 }
 

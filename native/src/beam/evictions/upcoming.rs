@@ -1,16 +1,16 @@
-//! What is still to come.
+//! An index of future operations.
 
 use super::NEVER;
 use crate::parted::parted;
 
-/// Spans of time in groups, for the question when the next one of a group begins, and by when one has ended.
+/// Grouped time intervals, for finding the next invocation and the next completion in a group.
 pub struct Upcoming {
     spans: Vec<(u32, u32)>,
     starts: Vec<u32>,
 }
 
 impl Upcoming {
-    /// The beginnings ascend.
+    /// Builds the index. The intervals must be sorted by invocation time.
     pub fn new(spans: impl Iterator<Item = (usize, (u32, u32))> + Clone, groups: usize) -> Self {
         let (mut spans, starts) = parted(spans, groups);
         for group in starts.windows(2) {
@@ -21,7 +21,7 @@ impl Upcoming {
         Self { spans, starts }
     }
 
-    /// The first beginning and the first end of those that begin later; NEVER where there are none.
+    /// Returns the earliest invocation and completion among the intervals that start after `now`, or NEVER for both.
     pub fn after(&self, group: u32, now: u32) -> (u32, u32) {
         let spans = &self.spans[self.starts[group as usize] as usize..self.starts[group as usize + 1] as usize];
         spans.get(spans.partition_point(|span| span.0 < now)).copied().unwrap_or((NEVER, NEVER))

@@ -1,99 +1,116 @@
-//! Carries the best guesses from update to update.
+//! The main loop of the beam search for sums, which extends the best candidates by one update at a time.
 
 use std::mem::{swap, take};
 
 use rustc_hash::FxHashSet;
 
-use super::guess::{SumsGuess, START};
+use super::candidate::{SumsCandidate, START};
 use super::ledger::{Postings, SumsLedger};
-use crate::beam::retreats::{luck, Retreats, Swept};
+use crate::beam::backtracking::{jitter, Backtracking, BeamResult};
 use crate::linearizability::{Shard, NEVER};
 use crate::repair::Poll;
 
-const PENDING: i64 = 1_200;
-const OLD: i64 = 3_000;
-const EARLY: i64 = 200;
-const DISTANT: i64 = 128;
-const LUCK: u64 = 128;
-const BLAME: i64 = 500;
-const BLAME_MAX: i64 = 2_000;
-const THRIFT: u32 = 2;
-const RECENT: usize = 4;
-const BLIND: u32 = 5;
-const WAYS_MIN: u64 = 10_000;
+/// Cost of using a pending update.
+const PENDING_COST: i64 = 1_200;
+/// Maximum extra cost for the age of a pending update.
+const AGE_COST_MAX: i64 = 3_000;
+/// Cost of a completed update, per average operation duration that it is applied before it is due.
+const EARLY_COST: i64 = 200;
+/// With several sums, the cost per average update size that they differ from the nearest open read.
+const DISTANCE_COST: i64 = 128;
+/// Maximum random cost that is added after a failure.
+const JITTER_MAX: u64 = 128;
+/// Bonus for linearizing an operation, for each time that it was due when the beam became empty.
+const BLAME_BONUS: i64 = 500;
+const BLAME_BONUS_MAX: i64 = 2_000;
+/// If pending updates are rare, they are tried only from this many doublings on, because wasting one shows much later.
+const RARE_PENDING_DOUBLINGS: u32 = 2;
+/// Pending updates beyond this many recent kinds are tried only after failures, and only if they satisfy a read at once.
+const RECENT_KINDS: usize = 4;
+/// From this many doublings on, pending updates are tried even if they bring no open operation closer.
+const BLIND_DOUBLINGS: u32 = 5;
+/// Assumed number of choices at one position of a long history, however few clients it has.
+const CHOICES_MIN: u64 = 10_000;
 
-struct Mark {
+struct Checkpoint {
     depth: u64,
-    guesses: Vec<SumsGuess>,
+    candidates: Vec<SumsCandidate>,
     trail: usize,
 }
 
-/// An update after one of the guesses.
+/// One update applied to one candidate.
 struct Move {
-    risk: i64,
-    paid: i64,
-    guess: usize,
+    score: i64,
+    cost: i64,
+    candidate: usize,
     update: u32,
 }
 
 struct Beam<'a> {
     ledger: SumsLedger<'a>,
     depth: u64,
-    guesses: Vec<SumsGuess>,
+    candidates: Vec<SumsCandidate>,
     trail: Vec<(u32, u32)>,
-    retreats: Retreats<Mark>,
+    backtracking: Backtracking<Checkpoint>,
     blame: Vec<i64>,
 }
 
-/// Looks for an order of a shard; the deeds are that order.
-pub fn sweep<E>(shard: &Shard, forms: &Postings, poll: Poll<E>) -> Result<Swept, E> {
+/// Searches for a linearization of a subhistory. The moves of the result are that linearization.
+pub fn search<E>(shard: &Shard, forms: &Postings, poll: Poll<E>) -> Result<BeamResult, E> {
     let ledger = SumsLedger::new(shard, forms);
-    let ways = (shard.form.len() as u64).pow(2).min(WAYS_MIN).saturating_add((ledger.span as u64).saturating_pow(3));
-    let retreats = Retreats::new(shard.steps_max, ways);
-    let guesses = vec![SumsGuess::first(&ledger, &mut vec![])];
-    Beam { ledger, depth: 0, guesses, trail: vec![], retreats, blame: vec![0; shard.form.len()] }.run(poll)
+    let choices =
+        (shard.form.len() as u64).pow(2).min(CHOICES_MIN).saturating_add((ledger.span as u64).saturating_pow(3));
+    let backtracking = Backtracking::new(shard.steps_max, choices);
+    let candidates = vec![SumsCandidate::first(&ledger, &mut vec![])];
+    Beam { ledger, depth: 0, candidates, trail: vec![], backtracking, blame: vec![0; shard.form.len()] }.run(poll)
 }
 
 impl Beam<'_> {
-    fn run<E>(mut self, poll: Poll<E>) -> Result<Swept, E> {
+    fn run<E>(mut self, poll: Poll<E>) -> Result<BeamResult, E> {
         let (gap, mut stuck) = (10 + self.ledger.span as u64 / 8, None);
         loop {
-            if let Some(last) = self.guesses.iter().find(|guess| guess.open.is_empty()) {
-                return Ok(Swept { deeds: self.order(last.trail), steps: self.retreats.steps(), stuck: None });
+            if let Some(last) = self.candidates.iter().find(|candidate| candidate.open.is_empty()) {
+                return Ok(BeamResult { moves: self.order(last.trail), steps: self.backtracking.steps(), stuck: None });
             }
-            let due = self.guesses[0].open[0];
+            let due = self.candidates[0].open[0];
             let now = self.ledger.ended(due);
-            if now as usize > self.retreats.furthest {
+            if now as usize > self.backtracking.furthest {
                 stuck = Some(due);
             }
-            self.retreats.reach(now as usize);
-            if self.retreats.is_over() {
-                return Ok(Swept { deeds: vec![], steps: self.retreats.steps(), stuck });
+            self.backtracking.reach(now as usize);
+            if self.backtracking.is_over() {
+                return Ok(BeamResult { moves: vec![], steps: self.backtracking.steps(), stuck });
             }
             if self.depth % gap == 0 {
-                self.retreats.mark(Mark { depth: self.depth, guesses: self.guesses.clone(), trail: self.trail.len() });
+                self.backtracking.checkpoint(Checkpoint {
+                    depth: self.depth,
+                    candidates: self.candidates.clone(),
+                    trail: self.trail.len(),
+                });
             }
-            self.guesses = self.best(now, poll)?;
+            self.candidates = self.best(now, poll)?;
             self.depth += 1;
-            if self.guesses.is_empty() {
-                self.blame[due as usize] = (self.blame[due as usize] + BLAME).min(BLAME_MAX);
-                let mark = self.retreats.back();
-                (self.depth, self.guesses) = (mark.depth, mark.guesses);
-                self.trail.truncate(mark.trail);
+            if self.candidates.is_empty() {
+                self.blame[due as usize] = (self.blame[due as usize] + BLAME_BONUS).min(BLAME_BONUS_MAX);
+                let checkpoint = self.backtracking.back();
+                (self.depth, self.candidates) = (checkpoint.depth, checkpoint.candidates);
+                self.trail.truncate(checkpoint.trail);
             }
         }
     }
 
-    fn best<E>(&mut self, now: i64, poll: Poll<E>) -> Result<Vec<SumsGuess>, E> {
+    /// Returns the best candidates after one more update, with only one of those that have the same remaining work.
+    fn best<E>(&mut self, now: i64, poll: Poll<E>) -> Result<Vec<SumsCandidate>, E> {
         let mut moves = self.moves(now, poll)?;
-        moves.sort_by_key(|each| each.risk);
-        let (mut found, mut outlooks, width) = (vec![], FxHashSet::default(), 1 << self.retreats.doublings());
-        let mut after = SumsGuess::default();
-        for Move { paid, guess, update, .. } in moves {
-            after.follow(&self.guesses[guess], &self.ledger, update, &mut vec![]);
-            if width == 1 || outlooks.insert((after.begun, after.open.clone(), after.sums.clone())) {
-                found.push(SumsGuess { paid, trail: self.trail.len() as u32, ..take(&mut after) });
-                self.trail.push((self.guesses[guess].trail, update));
+        moves.sort_by_key(|each| each.score);
+        let (mut found, mut seen_obligations, width) =
+            (vec![], FxHashSet::default(), 1 << self.backtracking.doublings());
+        let mut after = SumsCandidate::default();
+        for Move { cost, candidate, update, .. } in moves {
+            after.follow(&self.candidates[candidate], &self.ledger, update, &mut vec![]);
+            if width == 1 || seen_obligations.insert((after.begun, after.open.clone(), after.sums.clone())) {
+                found.push(SumsCandidate { cost, trail: self.trail.len() as u32, ..take(&mut after) });
+                self.trail.push((self.candidates[candidate].trail, update));
             }
             if found.len() == width {
                 break;
@@ -102,57 +119,65 @@ impl Beam<'_> {
         Ok(found)
     }
 
+    /// Returns the scored updates that are worth trying, for all candidates.
     fn moves<E>(&mut self, now: i64, poll: Poll<E>) -> Result<Vec<Move>, E> {
-        let (ledger, doublings) = (&self.ledger, self.retreats.doublings());
-        let (mut moves, mut updates, mut after, mut answered) = (vec![], vec![], SumsGuess::default(), vec![]);
-        for (number, guess) in self.guesses.iter().enumerate() {
-            let work = (8 + guess.open.len()) * (4 + ledger.count) / 2;
-            self.retreats.spend(work, poll)?;
-            let are_rare = guess.spare.get(RECENT - 1).is_none_or(|&each| ledger.began(each) <= now - 8 * ledger.span);
-            let pending_max = if are_rare && doublings < THRIFT { 0 } else { RECENT + 2 * doublings as usize };
-            let open = guess.updates(ledger, pending_max, &mut updates);
+        let (ledger, doublings) = (&self.ledger, self.backtracking.doublings());
+        let (mut moves, mut updates, mut after, mut satisfied) = (vec![], vec![], SumsCandidate::default(), vec![]);
+        for (number, candidate) in self.candidates.iter().enumerate() {
+            let work = (8 + candidate.open.len()) * (4 + ledger.count) / 2;
+            self.backtracking.spend(work, poll)?;
+            let are_rare =
+                candidate.spare.get(RECENT_KINDS - 1).is_none_or(|&each| ledger.began(each) <= now - 8 * ledger.span);
+            let pending_max =
+                if are_rare && doublings < RARE_PENDING_DOUBLINGS { 0 } else { RECENT_KINDS + 2 * doublings as usize };
+            let open = candidate.updates(ledger, pending_max, &mut updates);
             for (at, &(_, each)) in updates.iter().enumerate() {
-                if ledger.off(each, &guess.sums) > 0 {
+                if ledger.distance(each, &candidate.sums) > 0 {
                     continue;
                 }
-                self.retreats.spend(work, poll)?;
-                answered.clear();
-                after.follow(guess, ledger, each, &mut answered);
-                let helps = |&other: &u32| ledger.off(other, &after.sums) < ledger.off(other, &guess.sums);
-                let is_timely = at < open + RECENT || !answered.is_empty();
-                let is_useful = at < open || (is_timely && (doublings >= BLIND || guess.open.iter().any(helps)));
+                self.backtracking.spend(work, poll)?;
+                satisfied.clear();
+                after.follow(candidate, ledger, each, &mut satisfied);
+                let helps =
+                    |&other: &u32| ledger.distance(other, &after.sums) < ledger.distance(other, &candidate.sums);
+                let is_timely = at < open + RECENT_KINDS || !satisfied.is_empty();
+                let is_useful =
+                    at < open || (is_timely && (doublings >= BLIND_DOUBLINGS || candidate.open.iter().any(helps)));
                 if is_useful && after.idle <= 1 + doublings / 2 {
-                    let blame: i64 = answered.iter().chain([&each]).map(|&done| self.blame[done as usize]).sum();
-                    let paid = after.paid + self.price(each, now) - blame;
+                    let blame: i64 = satisfied.iter().chain([&each]).map(|&done| self.blame[done as usize]).sum();
+                    let cost = after.cost + self.move_cost(each, now) - blame;
                     let is_distant = ledger.count > 1 && after.near != NEVER;
-                    let distant = if is_distant { DISTANT * after.near / ledger.unit } else { 0 };
-                    moves.push(Move { risk: paid + distant, paid, guess: number, update: each });
+                    let distant = if is_distant { DISTANCE_COST * after.near / ledger.unit } else { 0 };
+                    moves.push(Move { score: cost + distant, cost, candidate: number, update: each });
                 }
             }
         }
         Ok(moves)
     }
 
-    fn price(&self, update: u32, now: i64) -> i64 {
+    /// Returns the cost of applying `update` at time `now`.
+    fn move_cost(&self, update: u32, now: i64) -> i64 {
         let (span, age) = (self.ledger.span, (now - self.ledger.began(update)).max(0));
-        let price = match self.ledger.ended(update) {
-            NEVER => PENDING + OLD * age / (age + 2 * span),
-            ended => (EARLY * (ended - now).min(4 * span)).div_euclid(span),
+        let move_cost = match self.ledger.ended(update) {
+            NEVER => PENDING_COST + AGE_COST_MAX * age / (age + 2 * span),
+            ended => (EARLY_COST * (ended - now).min(4 * span)).div_euclid(span),
         };
-        price + (luck(self.retreats.failures, u64::from(update) + ((self.depth / 4) << 32)) % LUCK) as i64
+        move_cost
+            + (jitter(self.backtracking.failures, u64::from(update) + ((self.depth / 4) << 32)) % JITTER_MAX) as i64
     }
 
+    /// Returns the updates on the trail up to `link`, each followed by the operations that it satisfies.
     fn order(&self, mut link: u32) -> Vec<u32> {
         let (mut updates, mut order) = (vec![], vec![]);
         while link != START {
             updates.push(self.trail[link as usize].1);
             link = self.trail[link as usize].0;
         }
-        let (mut guess, mut after) = (SumsGuess::first(&self.ledger, &mut order), SumsGuess::default());
+        let (mut candidate, mut after) = (SumsCandidate::first(&self.ledger, &mut order), SumsCandidate::default());
         for each in updates.into_iter().rev() {
             order.push(each);
-            after.follow(&guess, &self.ledger, each, &mut order);
-            swap(&mut guess, &mut after);
+            after.follow(&candidate, &self.ledger, each, &mut order);
+            swap(&mut candidate, &mut after);
         }
         order
     }

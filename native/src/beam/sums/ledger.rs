@@ -1,13 +1,13 @@
-//! The operations on some sums, and how far sums are from what each of them needs.
+//! The operations on an object of sums, and the distance of given sums from what each operation requires.
 
 use rustc_hash::FxHashMap;
 
 use crate::linearizability::{Shard, Shifts, NEVER};
 
-/// Further than any sum goes.
+/// A bound that no sum reaches.
 const FAR: i64 = 1 << 56;
 
-/// What an operation adds to one sum, and between what that has to be.
+/// The amount that an operation adds to one sum, and the range in which that sum must lie beforehand.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Posting {
     pub place: usize,
@@ -16,11 +16,11 @@ pub struct Posting {
     most: i64,
 }
 
-/// Those of all forms, one form after the other.
+/// The postings of all signatures, concatenated.
 pub struct Postings {
     all: Vec<Posting>,
     starts: Vec<usize>,
-    /// A number that forms with the same postings share; None where they add nothing.
+    /// An id shared by signatures with equal postings, or None for a signature that changes nothing.
     kinds: Vec<Option<u32>>,
     count: usize,
 }
@@ -43,11 +43,14 @@ impl Postings {
     }
 }
 
+/// A subhistory of an object with `count` sums.
 pub struct SumsLedger<'a> {
     pub shard: &'a Shard,
     forms: &'a Postings,
     pub count: usize,
+    /// The average duration of a completed operation.
     pub span: i64,
+    /// The average amount by which an update changes the sums.
     pub unit: i64,
     rises: Vec<bool>,
     falls: Vec<bool>,
@@ -89,15 +92,19 @@ impl<'a> SumsLedger<'a> {
         &self.forms.all[self.forms.starts[form]..self.forms.starts[form + 1]]
     }
 
-    pub fn off(&self, each: u32, sums: &[i64]) -> i64 {
-        let off = |posting: &Posting| (posting.least - sums[posting.place]).max(sums[posting.place] - posting.most);
-        self.postings(each).iter().map(|posting| off(posting).max(0)).sum()
+    /// Returns how far the sums must change in total before the operation is possible.
+    pub fn distance(&self, each: u32, sums: &[i64]) -> i64 {
+        let distance =
+            |posting: &Posting| (posting.least - sums[posting.place]).max(sums[posting.place] - posting.most);
+        self.postings(each).iter().map(|posting| distance(posting).max(0)).sum()
     }
 
+    /// Returns whether the operation reveals exact sums, as a read does, and not just a bound.
     pub fn is_exact(&self, each: u32) -> bool {
         self.postings(each).iter().all(|posting| posting.least == posting.most)
     }
 
+    /// Returns whether the operation needs a sum to move in a direction in which no update moves it.
     pub fn is_missed(&self, each: u32, sums: &[i64]) -> bool {
         self.postings(each).iter().any(|&Posting { place, least, most, .. }| {
             (sums[place] < least && !self.rises[place]) || (sums[place] > most && !self.falls[place])

@@ -1,0 +1,80 @@
+"""Input and output of the beam search for LRU caches: the schedule of the operations, and the order built from its moves."""
+
+from __future__ import annotations
+
+from collections import OrderedDict, defaultdict
+from collections.abc import Iterator
+from typing import Final, TypeAlias
+
+import numpy as np
+import numpy.typing as npt
+
+from ....histories.columns import numbered
+from ..facts import LEAVES, MISSES, Facts
+from ..subhistory import Integers, Subhistory
+
+NEVER: Final = 2**32 - 1
+"""Stands for "no operation", and for the completion time of a pending operation."""
+
+PUT, HIT, MISS, PENDING_PUT, PENDING_GET, IDLE = range(6)
+"""Roles of operations. A pending put whose value no get returned, or a pending get, may be applied once at any later
+time. An idle operation is omitted from the order."""
+
+Schedule: TypeAlias = npt.NDArray[np.uint32]
+"""One row per operation, in invocation order. `CacheCall` in `native/src/beam/evictions/mod.rs` describes the columns."""
+
+
+def build_schedule(subhistory: Subhistory, facts: Facts, relaxed_order: Integers) -> Schedule:
+    """Return the schedule of a subhistory, in O(n log n) time.
+
+    `relaxed_order` is a linearization for a cache that never evicts. It determines which put each hit read from.
+    """
+    kind, cell, value = facts.table[subhistory.signature].T
+    key, is_put = numbered(cell)[1], kind == LEAVES
+    role = np.select((is_put, kind == MISSES, value == facts.start), (PUT, PENDING_GET, MISS), HIT)
+    by_key = relaxed_order[np.argsort(key[relaxed_order], kind="stable")]
+    last_put = by_key[np.maximum.accumulate(np.where(is_put[by_key], np.arange(len(by_key)), 0))]
+    hits, puts = by_key[role[by_key] == HIT], last_put[role[by_key] == HIT]
+    source, whole, due = np.full(len(subhistory), NEVER), subhistory.began.copy(), subhistory.ended.clip(max=NEVER)
+    source[hits] = puts
+    np.maximum.at(whole, puts, subhistory.began[hits])
+    np.minimum.at(due, puts, due[hits])
+    is_idle = facts.optional[subhistory.signature] & (due != NEVER)
+    is_idle[puts] = False
+    role = np.select((is_idle, is_put & (due == NEVER)), (IDLE, PENDING_PUT), role)
+    return np.column_stack((role, key, source, subhistory.began, whole, due)).astype(np.uint32)
+
+
+def expand_moves(schedule: Schedule, capacity: int, moves: npt.NDArray[np.uint32]) -> Integers:
+    """Return an order of all operations from the moves of the beam search, which are pairs of an operation and a time.
+
+    Each remaining operation is placed at the first move at which it is possible. Takes O(n log n) time.
+    """
+    moves = moves.reshape(-1, 2)
+    role, key, source, _, whole, due = schedule.T.tolist()
+    waiting: dict[tuple[int, int], list[int]] = defaultdict(list)
+    left = np.delete(np.arange(len(role)), moves[:, 0])
+    for each in left[np.argsort(np.take(whole, left), kind="stable")][::-1].tolist():
+        waiting[role[each], source[each] if role[each] == HIT else key[each]].append(each)
+
+    def ready(role: int, of: int, now: int) -> Iterator[int]:
+        some = waiting.get((role, of))
+        while some and whole[some[-1]] < now:
+            yield some.pop()
+
+    held, order, times = OrderedDict[int, int](), list[int](), list[int]()
+    for each, now in zip(*moves.T.tolist(), strict=True):
+        if role[each] in {PUT, PENDING_PUT}:
+            order += () if key[each] in held else ready(MISS, key[each], now)
+            for overwritten in ready(PUT, key[each], now):
+                order += overwritten, *ready(HIT, overwritten, now)
+            held[key[each]] = each
+        held.move_to_end(key[each])
+        if len(held) > capacity:
+            held.popitem(last=False)
+        order += each, *ready(HIT, held[key[each]], now)
+        times += [now] * (len(order) - len(times))
+    order += (each for of in sorted({*key}) for each in ready(MISS, of, NEVER))
+    times += [NEVER] * (len(order) - len(times))
+    placed = np.array(order, dtype=np.int64)
+    return placed[np.argsort(np.minimum(times, np.take(due, placed)), kind="stable")]

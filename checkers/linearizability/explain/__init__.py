@@ -1,0 +1,1 @@
+"""Explanations of non-linearizable histories: shrinking to a minimal counterexample, and describing it."""

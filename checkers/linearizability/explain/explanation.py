@@ -1,0 +1,227 @@
+"""Construction of the anomaly for a refuted history: its counterexample, its text and its excerpt."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+import msgspec
+import numpy as np
+import numpy.typing as npt
+
+from ....histories.columns import ABSENT, CODES
+from ....histories.event import Kind, Missing, Operation
+from ....histories.history import History
+from ....histories.pairing import operations as operations_of
+from ....histories.turns import READS
+from ....histories.values import identity, same
+from ....specs.model import Model, put_by, shard_of, shown_by
+from ...verdict import Anomaly
+from ..certificates import confirm_anchored_counterexample
+from ..prepare import Prepared, call_of, result_of, signature_of
+from ..result import StrategyResult
+from ..search.backend import Backend
+from ..transitions import START
+from .prefix import Part
+from .shrink import Counterexample, Shrinker
+from .text import describe_counterexample
+
+
+class Explanation(msgspec.Struct, frozen=True):
+    """An explanation of a refutation.
+
+    Attributes:
+        anomaly: The counterexample and its text.
+        event: The index of the first impossible event.
+        left_out: The number of operations invoked by then that are not in the counterexample.
+    """
+
+    anomaly: Anomaly
+    event: int
+    left_out: int
+
+
+class Whole(NamedTuple):
+    """The full history that a searched part was taken from.
+
+    `on_object` marks the operations on the refuted object. It is None if the part contains all of them.
+    """
+
+    history: History
+    on_object: npt.NDArray[np.bool_] | None = None
+
+    def begun(self, event: int) -> tuple[int, int | None]:
+        """Return how many operations were invoked before this completion event, in total and on the refuted object."""
+        columns, pairing = self.history.columns, self.history.pairing
+        (at,) = np.flatnonzero((pairing.completion != ABSENT) & (columns.index[pairing.completion] == event))
+        has_begun = pairing.began <= pairing.ended[at]
+        here = None if self.on_object is None else int(np.count_nonzero(has_begun & self.on_object))
+        return int(np.count_nonzero(has_begun)), here
+
+    def unseen_until(self, example: Counterexample) -> int:
+        """Return the last completion time of a relevant update that was not searched with `example`, or -1 if none."""
+        searched = {part.operation.invocation for part in example.prefix.parts}
+        unseen = [part.operation for part in example.parts if example.prefix.holds(part) and not example.is_anchored]
+        ends = [each.ended or -1 for each in unseen if each.invocation not in searched and each.action not in READS]
+        if self.on_object is not None:
+            changes = ~self.history.columns.does(READS)[self.history.pairing.invocation]
+            pairing = self.history.pairing.take(
+                self.on_object & changes & (self.history.pairing.began <= example.prefix.place)
+            )
+            known = [part.operation.invocation for part in example.parts]
+            ends.append(
+                int(pairing.ended[~np.isin(self.history.columns.index[pairing.invocation], known)].max(initial=-1))
+            )
+        return max(ends, default=-1)
+
+
+def explanations(
+    history: History,
+    case: Prepared,
+    found: Sequence[StrategyResult],
+    backend: Backend,
+    starts: Mapping[int, Sequence[int]],
+    whole: Whole,
+) -> Iterator[Explanation]:
+    """Yield a minimal counterexample for the earliest impossible event, then the unshrunk one as a fallback.
+
+    `starts` maps the index of a subhistory to its possible initial state codes, if they differ from the model's.
+    """
+    first: tuple[int, Shrinker] | None = None
+    for place, at in sorted(_bounds(case, found)):
+        if first is not None and first[0] <= place:
+            break
+        begun = starts.get(at, START)
+        shrinker = Shrinker(parts_of(history, case, at), case.signatures, backend, found[at], begun)
+        impossible = shrinker.first_impossible(place)
+        if first is None or impossible < first[0]:
+            first = impossible, shrinker
+    assert first is not None, "nothing is refuted"
+    place, shrinker = first
+    smallest = shrinker.shrink(place)
+    if smallest.is_anchored:
+        part = smallest.prefix.subhistory([*smallest.others, smallest.last])
+        confirm_anchored_counterexample([*map(backend.transitions.state, smallest.starts)], part, case.signatures)
+    yield _build_explanation(history, case, smallest, backend, whole, shrinker.order(smallest))
+    everything = shrinker.whole(smallest)
+    yield _build_explanation(history, case, everything, backend, whole, shrinker.order(everything))
+
+
+def _bounds(case: Prepared, found: Sequence[StrategyResult]) -> list[tuple[int, int]]:
+    """Return, for each refuted subhistory, a lower bound on the time of its first impossible event, and its index."""
+    return [
+        (int(subhistory.ended[each.stuck_at]), at)
+        for at, (subhistory, each) in enumerate(zip(case.subhistories, found, strict=True))
+        if each.refuted and each.stuck_at is not None
+    ]
+
+
+def parts_of(history: History, case: Prepared, at: int) -> list[Part]:
+    """Return the operations of a subhistory in invocation order, including those that failed."""
+    subhistory, columns, pairing = case.subhistories[at], history.columns, history.pairing
+    signatures = dict(zip(subhistory.invocation.tolist(), subhistory.signature.tolist(), strict=True))
+    has_failed = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.FAIL])
+    chosen = has_failed | np.isin(columns.index[pairing.invocation], subhistory.invocation)
+    parts = []
+    for each in operations_of(columns, pairing.take(chosen)):
+        if each.invocation in signatures:
+            parts.append(Part(each, signatures[each.invocation]))
+        elif same(shard_of(case.model, call_of(case.model, each)), subhistory.name):
+            parts.append(Part(each, case.signatures.code(signature_of(history, case.model, each))))
+    return parts
+
+
+def _build_explanation(
+    history: History,
+    case: Prepared,
+    example: Counterexample,
+    backend: Backend,
+    whole: Whole,
+    order: tuple[Operation, ...],
+) -> Explanation:
+    operations = tuple(part.operation for part in example.selected)
+    place, event = example.prefix.known, example.event.operation.completion
+    assert event is not None
+    everywhere, here = whole.begun(event)
+    shown = sum(part.began_by(place) for part in example.selected)
+    left_out = everywhere - shown
+    here = (sum(part.began_by(place) for part in example.parts) if here is None else here) - shown
+    anomaly = Anomaly(
+        kind="not-linearizable",
+        explanation=(
+            *describe_counterexample(history, case.signatures, example, backend, whole.unseen_until(example)),
+            *_refusals(whole.history, case.model, example),
+            *_remarks(example, here=here, elsewhere=left_out - here),
+        ),
+        operations=operations,
+        history=_excerpt(history, example),
+        order=order,
+    )
+    return Explanation(anomaly, event, left_out)
+
+
+def _excerpt(history: History, example: Counterexample) -> History:
+    """Return the counterexample's events up to the first impossible one, or all of them if the write came after the read."""
+    place = example.prefix.known
+    operations = [part.operation for part in example.selected]
+    if not all(part.began_by(place) for part in example.selected):
+        return history.only(operations)
+    ends = [part.operation.completion for part in example.selected if part.ended_by(place)]
+    wanted = {*(operation.invocation for operation in operations), *ends}
+    latest = max(index for index in wanted if index is not None)
+    unknown = (operation.completion for operation in operations if operation.outcome is Kind.INFO)
+    wanted.update(index for index in unknown if index is not None and index < latest)
+    last = {operation.process: operation.invocation for operation in operations}
+    went_on = (operation for operation in operations if operation.invocation != last[operation.process])
+    wanted.update(
+        operation.completion for operation in went_on
+    )  # with clock skew, this may come after the process's next invocation
+    return history.at_rows(
+        np.flatnonzero(np.isin(history.columns.index, [each for each in wanted if each is not None]))
+    )
+
+
+def _refusals(history: History, model: Model[Any], example: Counterexample) -> Iterator[str]:
+    """Yield a line about a rejected attempt to write the value that was read, if no other operation wrote it."""
+    last = example.last.operation
+    call, result = call_of(model, last), result_of(history, model, last)
+    if isinstance(result, Missing) or example.sources or not hasattr(model, "puts"):
+        return
+    shown, pairing = {*map(identity, shown_by(model, call, result))}, history.pairing
+    false_codes = [code for code, value in enumerate(history.columns.values) if value is False]
+    is_refused = np.isin(history.columns.value[pairing.completion], false_codes)
+    for each in (
+        operations_of(history.columns, pairing.take(is_refused & (pairing.completion != ABSENT))) if shown else ()
+    ):
+        if each.key == last.key and shown.intersection(map(identity, put_by(model, call_of(model, each)))):
+            yield f"The attempt to write that value was rejected: {each}"
+            return
+
+
+def _remarks(example: Counterexample, *, here: int, elsewhere: int) -> list[str]:
+    remarks = []
+    if here > example.pending_removed:
+        remarks.append(irrelevant_remark(here - example.pending_removed))
+    if example.pending_removed:
+        pending = (
+            "1 pending operation that does"
+            if example.pending_removed == 1
+            else f"{example.pending_removed} pending operations that do"
+        )
+        remarks.append(f"Left out: {pending} not explain it either")
+    if elsewhere and remarks:
+        remarks[-1] += f", and {elsewhere} on other objects"
+    elif elsewhere:
+        remarks.append(f"Left out: {_count(elsewhere)} on other objects")
+    if not example.minimal:
+        remarks.append("The counterexample may not be minimal: shrinking reached its step limit")
+    return remarks
+
+
+def irrelevant_remark(many: int) -> str:
+    """Return the line that counts the irrelevant operations that were omitted."""
+    return f"Left out: {_count(many)} that {'makes' if many == 1 else 'make'} no difference"
+
+
+def _count(number: int) -> str:
+    return "1 operation" if number == 1 else f"{number} operations"

@@ -1,0 +1,181 @@
+"""Facts: what each operation reads and writes, as integers. Order repair and the cache's beam search use only these."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
+from operator import attrgetter
+from typing import Any, Final, Literal, NamedTuple, TypeAlias
+
+import numpy as np
+import numpy.typing as npt
+
+from ...histories.columns import ABSENT, Table
+from ...histories.event import MISSING
+from ...specs.model import Model, Touch, acknowledgements, member
+from ..reads_from.traced import Outside
+from .prepare import OpSignature, is_described_exactly
+from .subhistory import Integers
+
+FINDS, MISSES, LEAVES, APPENDS = range(4)
+"""Kinds of facts about a cell: it holds the value, it holds another value, the value is written, the value is appended."""
+
+ANY, OTHER = -1, -2
+"""Value codes for a wildcard, and for a value that no operation mentions."""
+
+ADDS, TAKES, SEES, EMPTY, FULL, LOST, NOTHING, VANISHES = range(8)
+"""Kinds of facts about a deque: add, take, peek, found empty, found full, pending take, pending peek, and the removal
+of an element by a pending take (which order repair adds)."""
+
+NO_JOINS: Final = np.zeros((0, 3), dtype=np.int64)
+
+Join: TypeAlias = tuple[int, int, int]
+
+
+class Facts(NamedTuple):
+    """The facts of a list of signatures.
+
+    Attributes:
+        kind: The kind of object: `cells`, or `row` for a deque.
+        table: One row per fact: its kind, a cell or a deque end, and a value. A signature's reads precede its writes.
+        starts: The first row of each signature, followed by the number of rows.
+        optional: Which signatures may have no effect although they complete.
+        is_exact: Whether the facts describe the model exactly. Otherwise they allow more behaviors.
+        joins: Triples of a previous value, an appended part and the resulting value.
+        start: The initial value of all cells.
+        room: The maximum number of cells or elements, or 0 if unbounded.
+        reach: How many elements from its end a take may choose from.
+    """
+
+    kind: Literal["cells", "row"]
+    table: Integers
+    starts: Integers
+    optional: npt.NDArray[np.bool_]
+    is_exact: bool
+    joins: Integers = NO_JOINS
+    start: int = 0
+    capacity: int = 0
+    reach: int = 1
+
+    def of(self, signature: int) -> list[list[int]]:
+        """Return the facts of one signature."""
+        return [*self.table[self.starts[signature] : self.starts[signature + 1]].tolist()]
+
+    @property
+    def evicts(self) -> bool:
+        """Whether the object is a cache with a bounded capacity."""
+        return self.kind == "cells" and self.capacity > 0
+
+    def without_evictions(self) -> Facts:
+        """Return the facts of a cache that hold regardless of evictions. Misses are dropped."""
+        kind, _, value = self.table.T
+        is_retained = (kind == LEAVES) | ((kind == FINDS) & (value != self.start))
+        starts = np.append(0, is_retained.cumsum())[self.starts]
+        return self._replace(table=self.table[is_retained], starts=starts, is_exact=False, capacity=0)
+
+    def apply_to(self, signatures: Integers) -> bool:
+        """Return whether order repair can handle these operations. It cannot if a deque gets the same element twice."""
+        if self.kind != "row":
+            return True
+        added = np.sort(self.table[signatures[self.table[signatures, 0] == ADDS], 2])
+        return not np.any(added[1:] == added[:-1])
+
+
+def facts_of(model: Model[Any], signatures: Sequence[OpSignature], outside: Outside) -> Facts | None:
+    """Return the facts of these signatures, or None if the model provides none."""
+    if member(model, "touches"):
+        return _cell_facts(model, signatures, outside)
+    if member(model, "as_row") and not any(signature.optional for signature in signatures):
+        return _deque_facts(model, signatures)
+    return None
+
+
+def _build_table(
+    count: int, whose: Integers, cell: Any, kinds: Iterable[tuple[int, Any, Any]]
+) -> tuple[Integers, Integers]:
+    """Build the fact table and its `starts`. Each entry of `kinds` is a kind, a mask of the touches, and their values."""
+    parts = [np.column_stack((whose, np.full_like(whose, kind), cell, value))[has] for kind, has, value in kinds]
+    table = np.concatenate(parts)
+    table = table[np.argsort(table[:, 0], kind="stable")]
+    return np.ascontiguousarray(table[:, 1:]), np.searchsorted(table[:, 0], np.arange(count + 1))
+
+
+def _cell_facts(model: Any, signatures: Sequence[OpSignature], outside: Outside) -> Facts | None:
+    touches, values = model.touches, Table()
+    by_signature = [[*touches(each.call, each.result)] for each in signatures]
+    whose, flat = np.repeat(np.arange(len(signatures)), [*map(len, by_signature)]), [*chain.from_iterable(by_signature)]
+    names, finds, leaves, appending, misses = ([*map(attrgetter(name), flat)] for name in Touch.__struct_fields__)
+    start, found, left, missed = values.code(member(model, "cells_start")), *map(values.codes, (finds, leaves, misses))
+    appends, capacity = np.array(appending, dtype=np.bool_), member(model, "cells_room") or 0
+    if capacity and start in left:  # a cell that holds the initial value looks the same as an evicted one
+        return None
+    is_exact, joins = is_described_exactly(model, signatures) and outside == "nothing", list[Join]()
+    if appends.any():
+        is_exact &= {*map(type, values.values)} <= {str, type(None)}
+        joins += _joins(values, {*left[appends].tolist()}, {*found.tolist(), *missed.tolist()} - {ABSENT})
+    if outside == "anything":  # reading a value that an external client may have written counts as writing it
+        is_foreign = (found != ABSENT) & ~np.isin(found, _made_inside(left[~appends].tolist(), joins))
+        left, found = np.where(is_foreign & (left == ABSENT), found, left), np.where(is_foreign, ABSENT, found)
+        missed[:] = ABSENT
+    kinds = (
+        (FINDS, found != ABSENT, found),
+        (MISSES, missed != ABSENT, missed),
+        (LEAVES, (left != ABSENT) & (left != found) & ~appends, left),
+        (APPENDS, appends, left),
+    )
+    table, starts = _build_table(len(signatures), whose, Table().codes(names), kinds)
+    joined, optional = (
+        np.array(joins, dtype=np.int64).reshape(-1, 3),
+        np.array([signature.optional for signature in signatures], dtype=np.bool_),
+    )
+    return Facts("cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else ANY, capacity)
+
+
+def _joins(values: Table, appended: set[int], seen: set[int]) -> Iterator[Join]:
+    """Yield every way in which an append can produce an observed string or a prefix of one."""
+    parts = {values.values[code]: code for code in appended}
+    sizes, waiting = sorted({*map(len, parts)}), sorted(seen)
+    for whole in waiting:
+        text = values.values[whole]
+        for size in sizes if isinstance(text, str) else ():
+            cut = len(text) - size
+            if cut >= 0 and text[cut:] in parts:
+                for before in map(values.code, (text[:cut],) if cut else ("", None)):
+                    yield before, parts[text[cut:]], whole
+                    if before not in seen:
+                        seen.add(before)
+                        waiting.append(before)
+
+
+def _made_inside(written: Sequence[int], joins: Sequence[Join]) -> list[int]:
+    """Return the values that recorded writes and appends can produce without an external write."""
+    longer: dict[int, list[int]] = {}
+    for before, _, whole in joins:
+        longer.setdefault(before, []).append(whole)
+    made = {*written, *(whole for before, _, whole in joins if before != whole)}
+    foreign = [*(longer.keys() - made)]
+    for value in foreign:
+        foreign += longer.pop(value, ())
+    return [*made.difference(foreign)]
+
+
+def _deque_facts(model: Any, signatures: Sequence[OpSignature]) -> Facts:
+    ends, capacity, reach, waits = model.as_row
+    adding, rows = acknowledgements(model), list[tuple[int, int, Any]]()
+    for signature in signatures:
+        action, element = signature.call.action, signature.result
+        if action in adding:
+            kind, element = (FULL, None) if element is False else (ADDS, signature.call.argument)
+        elif element is MISSING:
+            kind = NOTHING if action == "peek" else LOST
+        elif action == "peek":
+            kind = EMPTY if element is None else SEES
+        else:
+            kind = EMPTY if element is None and not waits else TAKES
+        rows.append((kind, ends[action], element))
+    kinds, sides, elements = zip(*rows, strict=True)
+    table = np.column_stack((kinds, sides, Table().codes(elements))).astype(np.int64)
+    starts, optional = np.arange(len(signatures) + 1), np.zeros(len(signatures), dtype=np.bool_)
+    return Facts(
+        "row", table, starts, optional, is_described_exactly(model, signatures), capacity=capacity, reach=reach
+    )

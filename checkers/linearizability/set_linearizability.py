@@ -1,0 +1,91 @@
+"""Set-linearizability (Neiger, 1994): concurrent operations may take effect together, as one concurrency class.
+
+The model must define `together`. A history that is not linearizable is searched by brute force, in exponential time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import chain
+from typing import Any
+
+from ...histories.event import MISSING, Missing, Operation
+from ...histories.history import History
+from ...histories.values import to_json
+from ...specs.model import model_name, started
+from ...specs.objects.bounded_queue import BoundedQueue
+from ...specs.objects.queue import Queue
+from ..minimal import ddmin, followed
+from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
+from .brute_force import search_classes
+from .check import Linearizable
+from .explain.shrink import STEPS_MAX
+from .formatting import format_operations
+from .prepare import prepare
+from .subhistory import step_limit
+
+
+def check_set_linearizability(checker: Linearizable, history: History) -> Verdict:
+    """Check set-linearizability. The witness lists the concurrency classes of each object in order."""
+    if checker.model is None or not hasattr(checker.model, "together"):
+        return undecided_on(history, "not applicable: the model does not define `together`")
+    alone = checker.check(history)
+    if isinstance(alone, Upheld) or is_vacuous(alone) or not history.header.tells_real_time:
+        return alone
+    if checker.outside != "nothing" or not history.keeps_own_order:
+        return undecided_on(
+            history, "not applicable: set-linearizability needs a complete history with little clock skew"
+        )
+    case, witness = prepare(history, started(checker.model, history)), []
+    begun = {each.invocation: each for each in history.operations}
+    about: dict[str, Any] = {
+        "model": model_name(case.model),
+        "method": "search",
+        "operations": len(begun) - case.failed,
+    }
+    for subhistory in case.subhistories:
+        order, stuck, steps = search_classes(subhistory, case.signatures, step_limit(subhistory, checker.steps_max))
+        operations = [begun[index] for index in subhistory.invocation.tolist()]
+        if stuck is None:
+            witness.append(tuple(tuple(operations[each] for each in some) for some in order))
+        elif steps >= step_limit(subhistory, checker.steps_max):
+            return undecided_on(history, f"the steps ran out at {operations[stuck]}; raise the limit with --steps")
+        else:
+            before = [each for each in operations if not operations[stuck].precedes(each)]
+            shrunk = _fewest_elements(history.only(before), case.model, operations[stuck])
+            opening = (
+                f"This operation is not possible, either alone or together with concurrent ones: {operations[stuck]}"
+            )
+            explanation = (opening, *format_operations(shrunk.operations, case.model))
+            return Refuted(Anomaly("not-linearizable", explanation, shrunk.operations, shrunk), **about)
+    return Upheld(**about, witness=tuple(witness), notes=history.remarks)
+
+
+def _fewest_elements(history: History, model: Any, last: Operation) -> History:
+    """Shrink a container's history by removing the elements that do not affect the failure at `last`.
+
+    For an unbounded container, removing all operations on one element preserves a valid order. Other objects are not
+    shrunk.
+    """
+    if not isinstance(model, Queue) or isinstance(model, BoundedQueue):
+        return history
+    groups, remaining = dict[Any, list[Operation]](), STEPS_MAX
+    for each in history.operations:
+        element = each.argument if each.action in model.acknowledgements else each.result
+        if each != last and element is not MISSING:
+            groups.setdefault((each.invocation,) if element is None else to_json(element), []).append(each)
+    groups.pop(None if isinstance(last.result, Missing) else to_json(last.result), None)
+
+    def only(some: Sequence[Any]) -> History:
+        return history.without(chain.from_iterable(groups[name] for name in groups.keys() - some))
+
+    def is_stuck_there(some: Sequence[Any]) -> bool:
+        nonlocal remaining
+        if remaining <= 0:
+            return False
+        case = prepare(only(some), model)
+        _, stuck, steps = search_classes(case.subhistories[0], case.signatures, remaining)
+        remaining -= steps + len(history)
+        return remaining > 0 and stuck is not None and case.subhistories[0].invocation[stuck] == last.invocation
+
+    return only(followed(ddmin([*groups], tuple), is_stuck_there))
