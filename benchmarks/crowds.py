@@ -1,9 +1,9 @@
-"""How many right histories are upheld of the objects that nobody can always decide quickly: sums, caches, and values that come again.
+"""Measure how many linearizable histories are upheld for hard objects: sums, caches, and registers with repeated values.
 
     python benchmarks/crowds.py [OBJECT ...] [--operations 10000] [--seeds 5] [--clients 8 16 32 64] [--pending 0 0.05]
 
-Each cell tells how many of the histories were upheld within the usual steps; the others stay undecided. A last column has the median
-of the processor seconds of those that were.
+Each cell shows how many histories were upheld within the default step limit; the others were undecided. The last column
+is the median CPU time of the upheld ones.
 """
 
 from __future__ import annotations
@@ -33,11 +33,11 @@ OBJECTS: Final[dict[str, dict[str, Any]]] = {
     "kv-1000": {"model": "kv", "values": 1_000},
 }
 FIRST_SEED: Final = 100
-"""The weights of the sweeps and the repair were tuned on lower ones."""
+"""The weights of the beam search and of order repair were tuned on lower seeds."""
 
 
 def seconds(order: Order) -> float | None:
-    """The processor time in which such a history is upheld; None where it is not."""
+    """Return the CPU time needed to uphold the generated history, or None if it is undecided."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "history.jsonl")
         path.write_bytes(b"".join(generate(order)))
@@ -45,7 +45,7 @@ def seconds(order: Order) -> float | None:
     began = time.process_time()
     verdict = Linearizable(explains=False).check(history)
     if isinstance(verdict, Refuted):
-        raise SystemExit(f"a right history was refuted: {order}")
+        raise SystemExit(f"a linearizable history was refuted: {order}")
     return time.process_time() - began if isinstance(verdict, Upheld) else None
 
 
@@ -57,18 +57,23 @@ def main() -> None:
     parser.add_argument("--seeds", type=int, default=5)
     parser.add_argument("--clients", type=int, nargs="+", default=[8, 16, 32, 64])
     parser.add_argument("--pending", type=float, nargs="+", default=[0, 0.05])
-    asked = parser.parse_intermixed_args()
-    print(f"{'object':10}{'pending':>8}", *(f"{clients:>3} clients" for clients in asked.clients))
+    arguments = parser.parse_intermixed_args()
+    print(f"{'object':10}{'pending':>8}", *(f"{clients:>3} clients" for clients in arguments.clients))
     with ProcessPoolExecutor() as pool:
-        for name, pending in product(asked.objects or OBJECTS, asked.pending):
-            common = {**OBJECTS[name], "operations": asked.operations, "pending": pending}
-            seeds = range(FIRST_SEED, FIRST_SEED + asked.seeds)
-            orders = [[Order(**common, processes=clients, seed=seed) for seed in seeds] for clients in asked.clients]
+        for name, pending in product(arguments.objects or OBJECTS, arguments.pending):
+            common = {**OBJECTS[name], "operations": arguments.operations, "pending": pending}
+            seeds = range(FIRST_SEED, FIRST_SEED + arguments.seeds)
+            orders = [
+                [Order(**common, processes=clients, seed=seed) for seed in seeds] for clients in arguments.clients
+            ]
             runs = [pool.map(seconds, some) for some in orders]
             cells = [[taken for taken in run if taken is not None] for run in runs]
             typical = f"{median(times):6.1f} s" if (times := [taken for cell in cells for taken in cell]) else ""
             print(
-                f"{name:10}{pending:8.0%}", *(f"{len(cell):6} of {asked.seeds}" for cell in cells), typical, flush=True
+                f"{name:10}{pending:8.0%}",
+                *(f"{len(cell):6} of {arguments.seeds}" for cell in cells),
+                typical,
+                flush=True,
             )
 
 

@@ -1,4 +1,4 @@
-"""Histories of honest objects that `upheld generate` does not know: clients ask at once, and the object answers each in turn."""
+"""Linearizable histories of objects that `upheld generate` does not support."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ Answer = Callable[[str, Any], Any]
 
 
 class Subject(NamedTuple):
-    """What clients use.
+    """An object under test, with its workload.
 
     Attributes:
-        model: what it is held against.
-        ask: an action and its argument, given how many operations there were.
-        answer: what the object answers; it keeps its own state.
+        model: The model to check it against.
+        ask: Returns the next action and argument, given the number of operations so far.
+        answer: Applies an operation to the object's own state and returns the result.
     """
 
     model: Model[Any]
@@ -31,7 +31,7 @@ class Subject(NamedTuple):
 
 
 def strings(_: int) -> Subject:
-    """Parts are appended to a string, which is read as often, and begun anew by every twentieth operation."""
+    """Return a string with equally many appends and reads, which about every twentieth operation overwrites."""
     held = [""]
 
     def ask(rng: random.Random, number: int) -> tuple[str, Any]:
@@ -48,7 +48,7 @@ def strings(_: int) -> Subject:
 
 
 def append_list(operations: int) -> Subject:
-    """Elements are appended, and ten times somebody reads them all."""
+    """Return an append-only list that is read ten times."""
     held: list[int] = []
 
     def ask(_: random.Random, number: int) -> tuple[str, Any]:
@@ -64,7 +64,7 @@ def append_list(operations: int) -> Subject:
 
 
 def tickets(_: int) -> Subject:
-    """Everybody draws the next number, or looks at it."""
+    """Return a ticket counter whose clients take or read the next number."""
     given = [0]
 
     def answer(action: str, _: Any) -> Any:
@@ -76,7 +76,7 @@ def tickets(_: int) -> Subject:
 
 
 def counter(_: int) -> Subject:
-    """Half of the clients add one, half read."""
+    """Return a counter with equally many increments and reads."""
     count = [0]
 
     def answer(action: str, _: Any) -> Any:
@@ -87,7 +87,7 @@ def counter(_: int) -> Subject:
 
 
 def growing_set(operations: int) -> Subject:
-    """Elements are added, some of them again, and ten times somebody reads them all."""
+    """Return a grow-only set with some duplicate adds, which is read ten times."""
     held: dict[int, None] = {}
 
     def ask(rng: random.Random, number: int) -> tuple[str, Any]:
@@ -114,11 +114,11 @@ SUBJECTS: Final[dict[str, Callable[[int], Subject]]] = {
 
 
 def honest(subject: Subject, operations: int, clients: int, pending: int) -> History:
-    """What clients of an honest object see; so many operations never complete."""
+    """Return a linearizable history of `subject` in which `pending` operations never complete."""
     rng, builder = random.Random(operations + clients), HistoryBuilder()
     crashes = {round((number + 1) * operations / (pending + 1)) for number in range(pending)}
     names = list(range(clients))
-    doing: list[list[Any]] = [[] for _ in range(clients)]  # number, action, argument, and then the answer
+    doing: list[list[Any]] = [[] for _ in range(clients)]  # number, action, argument, and later the result
     begun, open_ones = 0, 0
     while begun < operations or open_ones:
         client = int(rng.random() * clients)

@@ -1,11 +1,11 @@
-"""How fast the search for linearizations is, and how it grows: 8 clients, one cas-register with five values.
+"""Measure the speed and scaling of the linearizability search: 8 clients, one cas-register with five values.
 
     python benchmarks/linearizability.py [--operations 1000 10000 100000] [--pending 0]
 
-`search` is the native core alone, `check` the whole way from a history in memory to its verdict with a witness, `twin` the
-same search in Python. The yardstick is the search of Wing, Gong and Lowe as most checkers have it (a bit for each operation
-of the history in every remembered configuration), in Python as well; compare it with the twin. Each figure is processor
-time, the best of three; the exponent is that of the growth since the row above (1 is linear).
+`search` is the Rust core alone, `check` is everything from a history in memory to a verdict with a witness, and
+`python` is the Python fallback. `baseline` is the usual Wing-Gong-Lowe search (one bit per operation in each memoized
+configuration), also in Python. Each figure is the best CPU time of three runs. The exponent is the growth since the row
+above (1 is linear).
 """
 
 from __future__ import annotations
@@ -30,12 +30,12 @@ from upheld.histories.values import Value
 from upheld.specs.objects import CasRegister
 
 CLIENTS, VALUES = 8, 5
-TWIN_MAX, YARDSTICK_MAX = 30_000, 30_000
+PYTHON_OPERATIONS_MAX, BASELINE_OPERATIONS_MAX = 30_000, 30_000
 REPEATS = 3
 
 
-def honest_history(operations: int, *, pending: int, seed: int) -> History:
-    """An atomic register used by clients at once; `pending` operations, spread out, never complete."""
+def linearizable_history(operations: int, *, pending: int, seed: int) -> History:
+    """Return a history of an atomic register in which `pending` evenly spaced operations never complete."""
     rng, builder, state = random.Random(seed), HistoryBuilder(), None
     names, doing = list(range(CLIENTS)), dict[int, list[Any]]()
     crashes = {round((number + 1) * operations / (pending + 1)) for number in range(pending)}
@@ -44,34 +44,34 @@ def honest_history(operations: int, *, pending: int, seed: int) -> History:
         client = rng.randrange(CLIENTS)
         if client not in doing:
             if begun < operations:
-                action, argument = asked(rng)
+                action, argument = random_call(rng)
                 builder.add(names[client], Kind.INVOKE, action, value=argument)
                 doing[client] = [action, argument, MISSING, begun in crashes]
                 begun += 1
             continue
-        action, argument, answer, crashes_now = doing[client]
-        if answer is MISSING:
-            state, doing[client][2] = answered(state, action, argument)
+        action, argument, result, crashes_now = doing[client]
+        if result is MISSING:
+            state, doing[client][2] = apply(state, action, argument)
             continue
         if crashes_now:
             builder.add(names[client], Kind.INFO, action)
             names[client] += CLIENTS
         else:
-            builder.add(names[client], Kind.OK, action, value=answer)
+            builder.add(names[client], Kind.OK, action, value=result)
         del doing[client]
     return builder.build()
 
 
-def asked(rng: random.Random) -> tuple[str, Value | Missing]:
-    """An action and its argument."""
+def random_call(rng: random.Random) -> tuple[str, Value | Missing]:
+    """Return a random action and its argument."""
     action = rng.choice(("read", "write", "cas"))
     if action == "read":
         return action, MISSING
     return action, rng.randrange(VALUES) if action == "write" else (rng.randrange(VALUES), rng.randrange(VALUES))
 
 
-def answered(state: Any, action: str, argument: Any) -> tuple[Any, Any]:
-    """The register afterwards, and its answer."""
+def apply(state: Any, action: str, argument: Any) -> tuple[Any, Any]:
+    """Return the register's next state and the result."""
     if action == "read":
         return state, state
     if action == "write":
@@ -79,8 +79,8 @@ def answered(state: Any, action: str, argument: Any) -> tuple[Any, Any]:
     return (argument[1], True) if state == argument[0] else (state, False)
 
 
-def yardstick(subhistory: Subhistory, step: Callable[[int, int], Sequence[int]]) -> bool:
-    """Wing and Gong's search as Lowe's memory prunes it: a list of calls and returns, lifted out and put back."""
+def baseline_search(subhistory: Subhistory, step: Callable[[int, int], Sequence[int]]) -> bool:
+    """Run Wing and Gong's search with Lowe's memoization, on a linked list of calls and returns."""
     ended, signature = subhistory.ended.tolist(), subhistory.signature.tolist()
     events = sorted(
         [(began, True, at) for at, began in enumerate(subhistory.began.tolist())]
@@ -121,7 +121,7 @@ def yardstick(subhistory: Subhistory, step: Callable[[int, int], Sequence[int]])
 
 
 def seconds(work: Callable[[], object]) -> float:
-    """Processor time, the best of some."""
+    """Return the best CPU time of `REPEATS` runs."""
     best = math.inf
     for _ in range(REPEATS):
         gc.collect()
@@ -132,22 +132,24 @@ def seconds(work: Callable[[], object]) -> float:
 
 
 def columns(case: Prepared, history: History) -> dict[str, Callable[[], object] | None]:
-    """What is measured; None where it would take too long."""
+    """Return the function to measure for each column, or None if it would take too long."""
     operations = len(case.subhistories[0])
     return {
         "search": lambda: select_backend(case, None).search(case.subhistories),
         "check": lambda: upheld(history),
-        "twin": (lambda: PythonBackend(case.signatures).search(case.subhistories)) if operations <= TWIN_MAX else None,
-        "yardstick": (
-            (lambda: yardstick(case.subhistories[0], Transitions(case.signatures)))
-            if operations <= YARDSTICK_MAX
+        "python": (lambda: PythonBackend(case.signatures).search(case.subhistories))
+        if operations <= PYTHON_OPERATIONS_MAX
+        else None,
+        "baseline": (
+            (lambda: baseline_search(case.subhistories[0], Transitions(case.signatures)))
+            if operations <= BASELINE_OPERATIONS_MAX
             else None
         ),
     }
 
 
 def upheld(history: History) -> None:
-    """Check a history anew, from its columns."""
+    """Check a fresh copy of the history, so that no cached data is reused."""
     fresh = History(history.columns, header=history.header)
     assert isinstance(Linearizable(CasRegister()).check(fresh), Upheld)
 
@@ -159,9 +161,9 @@ def main() -> None:
     options.add_argument("--pending", type=int, default=0)
     chosen = options.parse_args()
     last: dict[str, tuple[int, float]] = {}
-    print(f"{'operations':>10}  " + "  ".join(f"{name:>24}" for name in ("search", "check", "twin", "yardstick")))
+    print(f"{'operations':>10}  " + "  ".join(f"{name:>24}" for name in ("search", "check", "python", "baseline")))
     for operations in chosen.operations:
-        history = honest_history(operations, pending=chosen.pending, seed=operations)
+        history = linearizable_history(operations, pending=chosen.pending, seed=operations)
         cells = []
         for name, work in columns(prepare(history, CasRegister()), history).items():
             if work is None:

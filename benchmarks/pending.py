@@ -1,10 +1,10 @@
-"""What operations cost that never completed.
+"""Measure the cost of pending operations.
 
     python benchmarks/pending.py [--pending 0 4 8 12 16 24] [--operations 100000]
 
-First how many configurations the search looks at until it knows that a history of a register has no order: 3,000 operations of 5
-clients, of which the last ones saw what nobody wrote, with five different values and with a thousand. Then the processor
-seconds from events in memory to a verdict, for so many operations of 8 clients on objects that need no search.
+The first table shows how many configurations the search visits to refute a register history: 3,000 operations by 5
+clients, with 5 or 1,000 distinct values, in which the last reads return a value that was never written. The second
+shows the CPU seconds from events in memory to a verdict, for 8 clients on objects that have a monitor.
 """
 
 from __future__ import annotations
@@ -41,17 +41,17 @@ DIRECT: Final = (
 
 
 def register(values: int) -> Subject:
-    """Clients read, write and compare so many different values; near the end somebody reads -1."""
-    held, answered = [0], [0]
+    """Return a compare-and-set register with this many distinct values, whose last reads return -1."""
+    held, completed = [0], [0]
 
     def ask(rng: random.Random, _: int) -> tuple[str, Any]:
         action, old, new = rng.choice(("read", "write", "cas")), rng.randrange(values), rng.randrange(values)
         return action, {"read": MISSING, "write": new, "cas": (old, new)}[action]
 
     def answer(action: str, argument: Any) -> Any:
-        answered[0] += 1
+        completed[0] += 1
         if action == "read":
-            return -1 if answered[0] > OPERATIONS - 20 else held[0]
+            return -1 if completed[0] > OPERATIONS - 20 else held[0]
         if action == "cas" and held[0] != argument[0]:
             return False
         held[0] = argument[1] if action == "cas" else argument
@@ -61,7 +61,7 @@ def register(values: int) -> Subject:
 
 
 def configurations(values: int, pending: int) -> str:
-    """How many the search looks at until it knows that there is no order; the median of some histories."""
+    """Return the median number of configurations that the search visits to refute a history."""
     steps = []
     for operations in range(OPERATIONS, OPERATIONS + HISTORIES):
         subject = register(values)
@@ -73,7 +73,7 @@ def configurations(values: int, pending: int) -> str:
 
 
 def seconds(name: str, operations: int, pending: int) -> str:
-    """The processor time that a history takes to be decided without a search."""
+    """Return the CPU time that the monitor takes to decide a history."""
     with ProcessPoolExecutor(1) as alone:
         return f"{alone.submit(measured, name, [operations], 8, pending).result()[0][0]:.3f}"
 
@@ -82,14 +82,14 @@ def main() -> None:
     """Print both tables."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--pending", type=int, nargs="+", default=[0, 4, 8, 12, 16, 24], metavar="COUNT")
-    parser.add_argument("--operations", type=int, default=100_000, help="of the second table")
-    asked = parser.parse_args()
-    counts = asked.pending
+    parser.add_argument("--operations", type=int, default=100_000, help="history length for the second table")
+    arguments = parser.parse_args()
+    counts = arguments.pending
     print("pending".ljust(16), *(f"{count:>12}" for count in counts))
     for name, values in (("5 values", 5), ("1,000 values", 1_000)):
         print(name.ljust(16), *(f"{configurations(values, count):>12}" for count in counts), flush=True)
     for name in DIRECT:
-        print(name.ljust(16), *(f"{seconds(name, asked.operations, count):>12}" for count in counts), flush=True)
+        print(name.ljust(16), *(f"{seconds(name, arguments.operations, count):>12}" for count in counts), flush=True)
 
 
 if __name__ == "__main__":

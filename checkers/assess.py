@@ -24,13 +24,13 @@ from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, weaker
 from ..specs.model import Model
 from .assessment import Assessment, Question
+from .assumptions import allow_for_omissions, possible_starts, with_initial_value
 from .consistency import LINEARIZABLE, ConsistencyCheck
-from .context import proven_by_itself
+from .context import make_self_contained
 from .inference import Recognised, recognise
 from .linearizability import Linearizable
-from .linearizability.conditions import under
+from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
-from .outside import excused, possible_starts, starting
 from .time_limit import TimeUp, time_limit
 from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on, word
 
@@ -53,7 +53,7 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
         UsageError: No event belongs to a client, or the model does not exist.
         MalformedHistory: The history is invalid, or an operation lacks a required value.
     """
-    return _Assessor(history, question or Question(**asked)).assessment()
+    return _Assessor(history, question or Question(**asked)).run()
 
 
 def check_linearizability(history: History, model: Model[Any] | str | None = None, **options: Any) -> Verdict:
@@ -119,7 +119,7 @@ class _Assessor:
             return f"not applicable: a {self.about.name} is not a register"
         return "" if self.about.is_of_cells else self.about.problem
 
-    def assessment(self) -> Assessment:
+    def run(self) -> Assessment:
         """Run the requested checks within the time limit."""
         try:
             with time_limit(self.question.timeout_s):
@@ -142,7 +142,7 @@ class _Assessor:
             self.found.own = self._linearizable(self.history)  # the lattice has no implications for a variant
             return
         if asked.consistency is None and self.about.checker is not None and not self.about.problem:
-            own = excused(self.about.checker.check(self.history), asked.outside)
+            own = allow_for_omissions(self.about.checker.check(self.history), asked.outside)
             if self.about.model is None or isinstance(own, Refuted):
                 notes = (*own.notes, *self.about.notes, *self._initial_value_notes(own))
                 self.found.own = replace(own, notes=tuple(dict.fromkeys(notes)))
@@ -151,14 +151,14 @@ class _Assessor:
             self._quick_pass()
         follows = {LINEARIZABLE} & self.models.conclusions().keys()
         self.models.decide(name for name in asked.ids if name not in follows)
-        if asked.consistency is None and self.found.tells_frontier:
+        if asked.consistency is None and self.found.includes_frontier:
             self.models.decide_all()
         self.models.conclusions()  # raises if two checkers contradict each other
 
     def _confirm_counterexamples(self) -> None:
         """Ensure that each counterexample is refuted when it is checked by itself with the same options."""
         if isinstance(self.found.own, Refuted):
-            self.found.own = proven_by_itself(
+            self.found.own = make_self_contained(
                 self.recorded, self.found.own, lambda part: self._assess_part(part).verdict
             )
             return
@@ -166,7 +166,7 @@ class _Assessor:
             refuted = self.models.found[conclusion.because]
             if name in self.question.ids and isinstance(refuted, Refuted):
                 ask, is_implied = partial(self._verdict_on, name), conclusion.because != name or name == LINEARIZABLE
-                self.models.found[conclusion.because] = proven_by_itself(
+                self.models.found[conclusion.because] = make_self_contained(
                     self.recorded, refuted, ask, by_any_kind=is_implied
                 )
 
@@ -185,14 +185,14 @@ class _Assessor:
         steps = quick_step_limit(self.history)
         if self.question.steps_max is not None and self.question.steps_max <= steps:
             return
-        verdict = self._search(self.history, steps_max=steps)
+        verdict = self._run_linearizable(self.history, steps_max=steps)
         if not isinstance(verdict, Undecided) or verdict.is_vacuous:
             self.models.found[LINEARIZABLE] = self._with_notes(verdict)
             if not invariant_may_be_shorter(verdict, self.about.model):
                 return
         if (implied := implied_invariant(self.about.model)) is not None and self._history_defines_start():
             with suppress(MalformedHistory):  # the search will report the malformed result
-                passed = excused(implied.check(self.history), self.question.outside)
+                passed = allow_for_omissions(implied.check(self.history), self.question.outside)
                 if isinstance(passed, Refuted) and _size(passed) <= _size(verdict):
                     self.models.found[LINEARIZABLE] = self._with_notes(passed)
         cheap = weaker(LINEARIZABLE)
@@ -211,9 +211,9 @@ class _Assessor:
     # --- linearizability
 
     def _linearizable(self, history: History) -> Verdict:
-        return self._with_notes(self._search(history, steps_max=self.question.steps_max))
+        return self._with_notes(self._run_linearizable(history, steps_max=self.question.steps_max))
 
-    def _search(self, history: History, *, steps_max: int | None, explains: bool = True) -> Verdict:
+    def _run_linearizable(self, history: History, *, steps_max: int | None, explains: bool = True) -> Verdict:
         if self.about.problem or self.about.model is None:
             why = (
                 self.about.problem
@@ -229,7 +229,7 @@ class _Assessor:
             outside=asked.outside,
             explains=explains and not self.is_part,
         )
-        return checker.check(history) if asked.condition is None else under(asked.condition, checker, history)
+        return checker.check(history) if asked.condition is None else check_condition(asked.condition, checker, history)
 
     def _with_notes(self, verdict: Verdict) -> Verdict:
         if self.is_part:
@@ -264,7 +264,8 @@ class _Assessor:
         steps = quick_step_limit(self.history, self.question.steps_max)
         try:
             return all(
-                word(self._search(starting(part, initial), steps_max=steps, explains=False)) == _opposite(verdict)
+                word(self._run_linearizable(with_initial_value(part, initial), steps_max=steps, explains=False))
+                == _opposite(verdict)
                 for part in parts
             )
         except MalformedHistory:  # invalid initial value for this model: a queue holds [7], not 7

@@ -82,7 +82,7 @@ class Assessment:
     interrupted: bool = False
 
     @property
-    def answers(self) -> list[ModelVerdict]:
+    def model_verdicts(self) -> list[ModelVerdict]:
         """The verdict on each requested model with its source, or only `own` if that is set."""
         if self.contradiction:
             return [ModelVerdict(self._contradicted(name), "") for name in self.question.ids]
@@ -93,7 +93,7 @@ class Assessment:
     @property
     def verdicts(self) -> list[Verdict]:
         """The verdict on each requested model."""
-        return [each.verdict for each in self.answers]
+        return [each.verdict for each in self.model_verdicts]
 
     @property
     def verdict(self) -> Verdict:
@@ -102,14 +102,14 @@ class Assessment:
         return (failures or self.verdicts[-1:])[0]
 
     @property
-    def tells_frontier(self) -> bool:
+    def includes_frontier(self) -> bool:
         """Whether the output includes the weakest violated and the strongest satisfied models."""
         return self.question.frontier and self.own is None and not self.contradiction
 
     def told(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""
-        verdicts = [{**describe(each.verdict), "implied_by": each.implied_by} for each in self.answers]
-        return {"verdicts": verdicts, "frontier": self._frontier() if self.tells_frontier else None}
+        verdicts = [{**describe(each.verdict), "implied_by": each.implied_by} for each in self.model_verdicts]
+        return {"verdicts": verdicts, "frontier": self._frontier() if self.includes_frontier else None}
 
     def _frontier(self) -> dict[str, Any]:
         """Return the frontier as JSON, with those of its notes that the requested verdicts do not already have."""

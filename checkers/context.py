@@ -28,7 +28,7 @@ SHRINK_CONTEXT_MAX: Final = 64
 Ask: TypeAlias = "Callable[[History], Verdict]"
 
 
-def proven_by_itself(history: History, verdict: Refuted, ask: Ask, *, by_any_kind: bool = False) -> Refuted:
+def make_self_contained(history: History, verdict: Refuted, ask: Ask, *, by_any_kind: bool = False) -> Refuted:
     """Return `verdict` with a counterexample that is refuted for the same reason when it is checked alone.
 
     Args:

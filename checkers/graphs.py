@@ -32,7 +32,7 @@ def anomaly_graph(edges: Iterable[Edge]) -> nx.MultiDiGraph[Any]:
     return graph
 
 
-def as_listed(edges: Collection[Edge]) -> list[Edge]:
+def in_graph_order(edges: Collection[Edge]) -> list[Edge]:
     """Return the edges in networkx's iteration order: by source, then by target, each in order of first appearance."""
     between: dict[Hashable, dict[Hashable, list[Edge]]] = {vertex: {} for edge in edges for vertex in edge[:2]}
     for edge in edges:

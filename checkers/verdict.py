@@ -14,12 +14,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeAlias
 
+from ..aliases import renamed_parameters
 from ..histories.event import Operation
 from ..histories.evidence import Evidence
 from ..histories.history import History
 from ..histories.trace import Note, Trace
 from ..histories.values import Value, thaw, to_json
-from .graphs import Edge, anomaly_graph, as_listed
+from .graphs import Edge, anomaly_graph, in_graph_order
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -131,12 +132,13 @@ class Anomaly:
     beside: tuple[Operation, ...]
     order: tuple[Operation, ...]
 
-    __match_args__ = ("kind", "explanation", "operations", "history", "facts", "graph")
+    __match_args__ = ("kind", "story", "operations", "history", "facts", "graph")
 
+    @renamed_parameters(story="explanation")
     def __init__(
         self,
         kind: str,
-        explanation: tuple[str, ...] = (),
+        explanation: tuple[str, ...],
         operations: tuple[Operation, ...] = (),
         history: History | None = None,
         facts: tuple[Note, ...] = (),
@@ -145,10 +147,8 @@ class Anomaly:
         beside: tuple[Operation, ...] = (),
         order: tuple[Operation, ...] = (),
         edges: tuple[Edge, ...] | None = None,
-        story: tuple[str, ...] | None = None,
     ) -> None:
-        text = explanation if story is None else story  # `replace(anomaly, story=...)` passes both
-        values = (kind, text, operations, history, facts, edges if graph is None else graph, beside, order)
+        values = (kind, explanation, operations, history, facts, edges if graph is None else graph, beside, order)
         for name, value in zip(Anomaly.__slots__, values, strict=True):
             object.__setattr__(self, name, value)
 
@@ -261,9 +261,9 @@ class AllOf:
         return Upheld(checker="all-of", method=method, operations=operations, evidence=by_checker, notes=notes)
 
 
-def all_of(*judges: Judge) -> Judge:
+def all_of(*checkers: Judge) -> Judge:
     """Combine checkers into one that is upheld only if all of them are. See `AllOf` for vacuous verdicts."""
-    return AllOf(judges)
+    return AllOf(checkers)
 
 
 WORDS: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refuted", Undecided: "undecided"}
@@ -356,6 +356,6 @@ def _describe_graph(anomaly: Anomaly) -> list[list[Value]]:
         return vertex if vertex in known or isinstance(vertex, str) else to_json(vertex)
 
     if isinstance(anomaly.edges, tuple):
-        return [[encode(edge.before), encode(edge.after), edge.reason] for edge in as_listed(anomaly.edges)]
+        return [[encode(edge.before), encode(edge.after), edge.reason] for edge in in_graph_order(anomaly.edges)]
     edges = anomaly.edges.edges(data="reason", default="")
     return [[encode(before), encode(after), reason] for before, after, reason in edges]

@@ -69,7 +69,7 @@ class Tails:
         return all(tail.holds(keep * count // total + UNCOMMITTED_MIN, steps_max) for tail, count in changed.items())
 
     @property
-    def kept(self) -> int:
+    def operations_in_memory(self) -> int:
         """The number of operations in memory."""
         return sum(len(tail.operations) for tail in self._tails.values())
 

@@ -106,7 +106,7 @@ class Assumptions(msgspec.Struct):
         started_as: The objects whose initial value differs from the model's, each with that value.
         foreign: The number of results that show an external write.
         notes: Notes about assumed initial states that cannot be printed as values.
-        doubt: Why the verdict must be undecided, or "".
+        undecided_reason: Why the verdict must be undecided, or "".
     """
 
     outside: Outside = "nothing"

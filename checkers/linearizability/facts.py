@@ -43,7 +43,7 @@ class Facts(NamedTuple):
         is_exact: Whether the facts describe the model exactly. Otherwise they allow more behaviors.
         joins: Triples of a previous value, an appended part and the resulting value.
         start: The initial value of all cells.
-        room: The maximum number of cells or elements, or 0 if unbounded.
+        capacity: The maximum number of cells or elements, or 0 if unbounded.
         reach: How many elements from its end a take may choose from.
     """
 

@@ -66,7 +66,7 @@ class VerdictBuilder:
         return Refuted(anomaly, **self.common, evidence=self._evidence(first_impossible_event=event, left_out=left_out))
 
     def decided(self) -> Verdict:
-        """Return the verdict if every object has a linearization: upheld, unless it is vacuous or rests on a guess."""
+        """Return the verdict if every object has a linearization: upheld, unless it is vacuous or depends on an unproven assumption."""
         if self.assumptions.undecided_reason:
             return Undecided(self.assumptions.undecided_reason, **self.common, evidence=self._evidence())
         counts = [*observed(self.case), *(() if self.monitor is None else self.monitor.observed)]
@@ -115,7 +115,7 @@ def refuted_by_rule(part: History, model: Model[Any], notes: tuple[str, ...], mo
     """Return a monitor's refutation of `part`, for cases in which the search cannot determine the allowed results."""
     opening = f"These results cannot all be correct: {monitor.rule or 'no order of the operations explains them'}."
     shown, remarks = part.operations, list[str]()
-    if len(shown) > SMALL_COUNTEREXAMPLE_MAX and (prefix := monitor.so_far) is not None:
+    if len(shown) > SMALL_COUNTEREXAMPLE_MAX and (prefix := monitor.refuted_prefix) is not None:
         part, shown = prefix, prefix.operations
         (last,) = (each for each in shown if each.invocation == monitor.suspect)
         explain = getattr(model, "explain", None)

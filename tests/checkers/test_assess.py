@@ -48,7 +48,7 @@ def test_a_counter_example_holds_what_tells_what_the_history_is_about():
     verdict = assess(parse(writes + reads)).verdict
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story[-2:] == (
-        "What these operations mean is known from others:",
+        "Other operations that determine what these mean:",
         "  events 6 to 7, process 1: read() -> [1,2]",
     )
     assert isinstance(assess(verdict.anomaly.history).verdict, Refuted)
@@ -79,7 +79,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
     monkeypatch.setattr(Linearizable, "check", give_up)
     found = assess(BACKWARDS)
     assert isinstance(found.verdict, Refuted)
-    assert found.answers[0].implied_by
+    assert found.model_verdicts[0].implied_by
     assert budgets == [quick_step_limit(BACKWARDS)]
 
 

@@ -111,7 +111,7 @@ def test_what_nobody_decides_is_undecided_and_no_pass(checkers: Checkers) -> Non
         verdict, implied_by = models.verdict_on(name)
         assert isinstance(verdict, Undecided)
         assert implied_by == ""
-        assert verdict.reason == "no checker decides it yet, and nothing follows from what is decided"
+        assert verdict.reason == "it has no checker yet, and no other verdict implies it"
     assert models.frontier().upheld == ("causal.weak",)
 
 
@@ -193,7 +193,7 @@ class TestWithValuesFromOutside:
         models.decide(["linearizable"])
         verdict = models.verdict_on("linearizable").verdict
         assert isinstance(verdict, Undecided)
-        assert "unless somebody outside of this history wrote 7 again" in verdict.reason
+        assert "unless a client outside this history wrote 7 again" in verdict.reason
 
     def test_it_is_refuted_with_a_weaker_model_whose_checker_knows_of_them(self, checkers: Checkers) -> None:
         checkers(one={"causal.weak": "refuted"})

@@ -28,4 +28,4 @@ def test_a_counter_may_have_begun_with_any_sum():
     assert isinstance(assess(history, outside="start").verdict, Upheld)
     refuted = assess(history).verdict
     assert isinstance(refuted, Refuted)
-    assert "this depends on how objects start: with --initial 100 the verdict would be upheld" in refuted.notes
+    assert "this depends on the initial value: with --initial 100 the verdict would be upheld" in refuted.notes

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from upheld.checkers.consensus.elections import ElectionSafety, TermMonotone, VotesOnce
-from upheld.checkers.verdict import Undecided, Upheld, Verdict, all_of
+from upheld.checkers.verdict import Anomaly, Undecided, Upheld, Verdict, all_of
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.testing.traces import outcome, trace

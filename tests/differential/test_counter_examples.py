@@ -176,7 +176,7 @@ def test_so_is_one_of_a_long_history_in_which_somebody_got_the_answer_of_another
         history = History.of_events(events)
         if isinstance(verdict := checker.check(history), Refuted):
             must_prove_itself(checker, history, verdict)
-            assert "nobody had" not in verdict.anomaly.story[0], seed
+            assert "no operation had" not in verdict.anomaly.story[0], seed
             is_blamed = one.index in {each.completion for each in verdict.anomaly.operations}
             is_blamed |= one.action in {"dequeue", "pop"}  # what it really took is lost then, and may be told instead
             so_far = history[: verdict.evidence["first_impossible_event"] + 1]

@@ -296,13 +296,15 @@ def holds(verdict: Refuted, history: History, world: World) -> None:
     assert event == first_impossible_event(history, model)
     assert not is_linearizable(part, model)
     last = next(each for each in anomaly.operations if each.completion == event)
-    if last.outcome is Kind.OK or "nobody answered" not in str(anomaly):  # what failed may have needed one of those
+    if last.outcome is Kind.OK or "not explain it either" not in str(
+        anomaly
+    ):  # what failed may have needed one of those
         assert is_linearizable(part.filter(lambda each: each.index < event), model)
     if last.outcome is Kind.OK and last.result is not MISSING and not hasattr(model, "accepts"):
         answers = list({repr(answer): answer for answer in (*world.lies, last.result)}.values())
         left_out = (each for each in history.operations if each.key == last.key and each not in anomaly.operations)
         silent = [each for each in left_out if each.is_pending]
-        rest = history if "nobody answered" not in str(anomaly) else history.without(silent)
+        rest = history if "not explain it either" not in str(anomaly) else history.without(silent)
         if not is_linearizable(
             rest.filter(lambda each: each.index < event), model
         ):  # others read what nobody answered for

@@ -27,7 +27,7 @@ class AllowedResults(msgspec.Struct, frozen=True):
     """The results that an operation may return.
 
     Attributes:
-        answers: The allowed results. Empty if the operation is impossible regardless of its result.
+        results: The allowed results. Empty if the operation is impossible regardless of its result.
         reasons: If no result is allowed, the reason for each state that the operation can meet.
     """
 

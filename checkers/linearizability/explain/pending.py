@@ -23,7 +23,7 @@ class PendingEffect(NamedTuple):
     Attributes:
         part: The pending operation.
         is_needed: Whether the others have no linearization without it.
-        outlook: Its possible results if it took effect, or None if they are unknown.
+        allowed_results: Its possible results if it took effect, or None if they are unknown.
     """
 
     part: Part

@@ -68,11 +68,11 @@ class Counterexample(msgspec.Struct, frozen=True):
         prefix: The operations that the counterexample was chosen from.
         event: The operation that completes at the first impossible event.
         last: The operation whose result was not allowed. Usually the same as `event`.
-        kept: The counterexample's operations in order, including `last` and any failed or later writers of what it
+        selected: The counterexample's operations in order, including `last` and any failed or later writers of what it
             read.
         sources: The subset that wrote what `last` read, transitively.
-        outlook: The results that `last` could have returned, or None if they are unknown.
-        silent: The number of pending operations that were removed. They may allow more results, but not the actual one.
+        allowed_results: The results that `last` could have returned, or None if they are unknown.
+        pending_removed: The number of pending operations that were removed. They may allow more results, but not the actual one.
         minimal: Whether no single operation can be removed. False if shrinking reached its step limit.
         is_anchored: Whether the search started from an operation that determines the state.
         starts: The codes of the states from which it was searched.

@@ -220,14 +220,14 @@ class _Text:
             for part in self.others
         )
 
-    def puts(self, part: Part, result: Value) -> bool:
+    def puts(self, part: Part, value: Value) -> bool:
         """Return whether the operation writes this value."""
         call, result = call_of(self.model, part.operation), result_of(self.history, self.model, part.operation)
         if not isinstance(result, Missing) and is_pure(self.model, call, result):
             return False
-        if call.action in getattr(self.model, "appends", ()) and isinstance(result, str) and call.argument:
-            return result.endswith(str(call.argument))
-        return identity(result) in map(identity, put_by(self.model, call))
+        if call.action in getattr(self.model, "appends", ()) and isinstance(value, str) and call.argument:
+            return value.endswith(str(call.argument))
+        return identity(value) in map(identity, put_by(self.model, call))
 
     def called(self, operation: Operation) -> str:
         """Format a call as `write(7)`, with its process if the model distinguishes processes."""

@@ -144,7 +144,7 @@ class MonitorRun:
         return self._only(self.of_refuted) if self._adds_up or np.count_nonzero(self.of_refuted) <= limit else None
 
     @property
-    def so_far(self) -> History | None:
+    def refuted_prefix(self) -> History | None:
         """The refuted object's events up to the first impossible one, if results depend on all earlier operations."""
         if not self._adds_up:
             return None

@@ -26,7 +26,7 @@ class Clause:
     Attributes:
         proof: The operations that justify the clause. If it contains NONE, the clause is heuristic: it may lead to a
             linearization, but cannot refute.
-        toll: The amount added to the cost of the next constraints.
+        extra_cost: The amount added to the cost of the next constraints.
     """
 
     def __init__(

@@ -41,7 +41,7 @@ class DequeReplay:
                 self._operations.append((VANISHES, end, element))
                 spans.append((spans[element][0], NONE))
         self._changes = OperationIndex(
-            ((deed[0], each) for each, deed in enumerate(self._operations) if capacity), spans
+            ((operation[0], each) for each, operation in enumerate(self._operations) if capacity), spans
         )
         self._capacity, self._reach, self._held = capacity, reach, list[int]()
         self._gone: dict[int, tuple[int, int]] = {}

@@ -22,7 +22,7 @@ class CandidateOrder:
     Attributes:
         places: The position of each operation. NONE if it is not yet in the order, which puts it after all others.
         due: The completed operations in completion order. The first `passed` of them are in the order.
-        crowd: The average number of completions during one operation, plus a small constant.
+        concurrency: The average number of completions during one operation, plus a small constant.
     """
 
     def __init__(self, spans: Sequence[Times], optional: Sequence[bool]) -> None:

@@ -70,7 +70,7 @@ impl Deque {
                 }
             }
         }
-        let changes = (0..).zip(&operations).filter(|_| capacity > 0).map(|(each, deed)| (deed.0, each));
+        let changes = (0..).zip(&operations).filter(|_| capacity > 0).map(|(each, operation)| (operation.0, each));
         let (changes, gone) = (OperationIndex::new(changes.collect(), spans, poll)?, vec![(NONE, 0); facts.len()]);
         Ok(Deque {
             operations,

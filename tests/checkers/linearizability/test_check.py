@@ -129,7 +129,7 @@ def test_an_order_explains_every_answer_but_the_last(text: str, impossible: str,
             "0 invoke write 1\n1 invoke write 2\n1 ok write\n0 ok write\n0 invoke read\n0 ok read 0",
             (
                 "After write(1) returned, read() must return 1 or 2 (write(2) overlapped write(1)); it returned 0, "
-                "which nobody had written."
+                "which no operation had written."
             ),
         ),
         (
@@ -137,7 +137,7 @@ def test_an_order_explains_every_answer_but_the_last(text: str, impossible: str,
             "0 invoke write 1\n0 ok write\n1 invoke write 2\n0 invoke read\n0 ok read 0\n1 ok write",
             (
                 "After write(1) returned, read() must return 1 or 2 (write(2) overlapped it); it returned 0, "
-                "which nobody had written."
+                "which no operation had written."
             ),
         ),
         (
@@ -153,7 +153,7 @@ def test_an_order_explains_every_answer_but_the_last(text: str, impossible: str,
         (
             "queue",
             "0 invoke dequeue\n0 ok dequeue 3",
-            "dequeue() must return null; it returned 3, which nobody had enqueued.",
+            "dequeue() must return null; it returned 3, which no operation had enqueued.",
         ),
         (
             "cas-register",
@@ -243,7 +243,7 @@ def test_an_ok_read_without_a_value_is_malformed() -> None:
 
 
 def test_a_verdict_is_no_bool() -> None:
-    with pytest.raises(TypeError, match="no bool"):
+    with pytest.raises(TypeError, match="not a bool"):
         bool(check_linearizability(parse("0 invoke read\n0 ok read null"), Register()))
 
 

@@ -55,16 +55,14 @@ def test_what_only_a_second_write_from_outside_explains_is_open() -> None:
     verdict = judged(OVERWRITTEN, "anything")
     assert isinstance(verdict, Undecided)
     assert not verdict.is_vacuous
-    assert verdict.reason == (
-        "unless somebody outside of this history wrote 1 again, no order explains these operations"
-    )
+    assert verdict.reason == ("unless a client outside this history wrote 1 again, no order explains these operations")
 
 
 def test_a_refutation_holds_for_every_start() -> None:
     verdict = judged("0 invoke cas [5,6]\n0 ok cas false\n1 invoke read\n1 ok read 5", "start", "cas-register")
     assert isinstance(verdict, Refuted)
     assert str(verdict.anomaly).splitlines()[0] == (
-        "After cas([5,6]) returned false, read() must return null, 6 or another value; it returned 5, which nobody had written."
+        "After cas([5,6]) returned false, read() must return null, 6 or another value; it returned 5, which no operation had written."
     )
 
 
@@ -90,4 +88,4 @@ def test_an_object_that_is_no_cell_begins_with_what_its_answers_suggest(model: s
 def test_what_the_suggested_start_does_not_explain_is_open() -> None:
     verdict = judged("0 invoke enqueue 3\n0 ok enqueue\n0 invoke dequeue\n0 ok dequeue null", "start", "queue")
     assert isinstance(verdict, Undecided)
-    assert "cannot say whether another start would explain it" in verdict.reason
+    assert "cannot determine whether another initial state would explain it" in verdict.reason

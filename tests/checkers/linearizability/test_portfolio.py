@@ -47,8 +47,9 @@ BEAM_MODELS = pytest.mark.parametrize(
 
 @BEAM_MODELS
 def test_an_undecided_verdict_without_the_core_says_how_to_get_it(order, tmp_path, monkeypatch) -> None:
+    history = crowded_history(tmp_path, **order)
     monkeypatch.setattr(native, "core", None)
-    verdict = check_linearizability(crowded_history(tmp_path, **order), steps_max=100, engine="pure")
+    verdict = check_linearizability(history, steps_max=100, engine="pure")
     assert isinstance(verdict, Undecided)
     assert "The Rust core's beam search may decide this history: install upheld with Rust" in verdict.reason
 

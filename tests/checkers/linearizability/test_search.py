@@ -206,7 +206,7 @@ def test_a_budget_leaves_it_open_and_says_how_far_the_history_is_verified(engine
     assert isinstance(verdict, Undecided)
     assert verdict.evidence["steps"] == 6
     assert verdict.evidence["verified_before"] == 31
-    assert "6 configurations were looked at" in verdict.reason
+    assert "the steps ran out after 6 configurations" in verdict.reason
     assert "verified up to event 31, at which process -1: read() -> 2 completes" in verdict.reason
 
 
@@ -221,7 +221,7 @@ def test_an_engine_that_is_not_there_is_a_usage_error(monkeypatch: pytest.Monkey
     monkeypatch.setattr(native, "core", None)
     with pytest.raises(UsageError, match="build it"):
         Linearizable("register", engine="native").check(parse("0 invoke read"))
-    with pytest.raises(UsageError, match="native or pure, not 'fast'"):
+    with pytest.raises(UsageError, match="native or pure, got 'fast'"):
         check_linearizability(parse("0 invoke read"), "register", engine="fast")
 
 

@@ -43,7 +43,7 @@ def test_or_may_have_done() -> None:
 
 def test_whoever_was_refused_when_it_wrote_what_was_found_is_named() -> None:
     assert story("cas-register", "0 write 1; 1 cas [2,3] -> false; 2 read -> 3")[3] == (
-        "Whoever asked for that was refused: process 1: cas([2,3]) -> false"
+        "The attempt to write that value was rejected: process 1: cas([2,3]) -> false"
     )
 
 
@@ -53,7 +53,7 @@ def test_of_a_long_transaction_it_names_the_read() -> None:
     told = story("multi-register", *before, reads)
     assert 'the txn of process 1 cannot return [["r","x",7]' in told[0]
     assert any(
-        line.startswith("By these operations it must show") and 'cannot show ["r","x",7]' in line for line in told
+        line.startswith("Given these operations, it must show") and 'cannot show ["r","x",7]' in line for line in told
     )
 
 
@@ -74,7 +74,7 @@ def test_a_sum_is_told_from_the_read_before() -> None:
         "  process 0: add(5) -> ok",
         "  process 2: add(-1) -> ?",
         "  process 1: read() -> 602",
-        "In between, 5 were certainly added, and at most 1 can have been taken away",
+        "In between, 5 were certainly added, and at most 1 can have been subtracted",
     ]
 
 
@@ -83,7 +83,7 @@ def test_so_is_a_balance_that_a_transfer_was_refused_for() -> None:
     steps = *[there, back] * 150, '1 read -> {"a":9,"b":0}', f"{there} -> false"
     assert story("bank", *steps, initial=Map({"a": 9, "b": 0}))[0] == (
         'The balance of "a" was 9 for process 1, so after that process 0 must find at least 9; '
-        "by what its transfer answered, it found at most 3."
+        "the result of its transfer shows that it found at most 3."
     )
 
 

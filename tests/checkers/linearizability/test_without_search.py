@@ -85,7 +85,7 @@ def test_keys_that_need_a_search_are_searched_alone() -> None:
     reads = "".join(f"11 invoke get y:\n11 ok get {value}\n" for value in ("1", "null") * 4)
     text = "0 invoke put x: 5\n0 ok put\n0 invoke get x:\n0 ok get 5\n" + writes + "12 invoke delete y:\n" + reads
     verdict = Linearizable(KeyValue()).check(parse(text))
-    assert verdict.method == "matching reads with writes, and a search of 1 object"
+    assert verdict.method == "matching reads with writes, and search for 1 object"
     assert verdict.operations == 20
 
 
@@ -122,7 +122,7 @@ def test_a_model_that_says_it_is_what_it_is_not_gives_no_verdict() -> None:
         def step(self, state: Any, call: Any) -> Any:
             yield (state, state[0]) if call.action == "read" else ((state[1], call.argument), None)
 
-    with pytest.raises(Contradiction, match="does not follow"):
+    with pytest.raises(Contradiction, match="the model rejects"):
         Linearizable(Backwards()).check(parse(RIGHT))
 
 

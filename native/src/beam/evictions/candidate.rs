@@ -161,9 +161,9 @@ impl CacheCandidate {
         let (put, row) = (offer.0, at.row(offer.0));
         let same = self.entries.iter().find(|entry| entry.key == row.key);
         let gone_by = same.map_or_else(|| at.misses.after(row.key, at.now).1, |entry| entry.gone_by);
-        let is_mine = |other: u32| at.row(other).key == row.key;
-        let is_placed = |other: u32| other == put || (is_mine(other) && at.row(other).whole < at.now);
-        let is_in_the_way = |&other: &u32| at.row(other).due < row.whole && is_mine(other) && !is_placed(other);
+        let has_same_key = |other: u32| at.row(other).key == row.key;
+        let is_placed = |other: u32| other == put || (has_same_key(other) && at.row(other).whole < at.now);
+        let is_in_the_way = |&other: &u32| at.row(other).due < row.whole && has_same_key(other) && !is_placed(other);
         if gone_by < row.whole || self.unplaced.iter().any(is_in_the_way) {
             return None;
         }
@@ -176,16 +176,16 @@ impl CacheCandidate {
     /// outlives the next one.
     fn make_room(mut self, at: &Cursor, key: u32) -> Option<Self> {
         loop {
-            let mine = self.entries.iter().position(|entry| entry.key == key);
-            if mine.is_none() && self.entries.len() < at.capacity {
+            let own = self.entries.iter().position(|entry| entry.key == key);
+            if own.is_none() && self.entries.len() < at.capacity {
                 return Some(self);
             }
-            let place = mine.unwrap_or(0);
+            let place = own.unwrap_or(0);
             if self.entries[place].wanted_by == NEVER {
                 self.entries.remove(place);
                 return Some(self);
             }
-            let rivals = if mine.is_none() { &self.entries } else { &self.entries[place..=place] };
+            let rivals = if own.is_none() { &self.entries } else { &self.entries[place..=place] };
             rivals.iter().find(|entry| at.row(entry.put).whole < at.now)?;
             let offer = self.getter(at, &self.entries[place])?;
             self = self.get(at, place, offer);

@@ -56,8 +56,8 @@ struct Beam<'a> {
 }
 
 /// Searches for a linearization of a subhistory. The moves of the result are that linearization.
-pub fn search<E>(shard: &Shard, forms: &Postings, poll: Poll<E>) -> Result<BeamResult, E> {
-    let ledger = SumsLedger::new(shard, forms);
+pub fn search<E>(shard: &Shard, signatures: &Postings, poll: Poll<E>) -> Result<BeamResult, E> {
+    let ledger = SumsLedger::new(shard, signatures);
     let choices =
         (shard.form.len() as u64).pow(2).min(CHOICES_MIN).saturating_add((ledger.span as u64).saturating_pow(3));
     let backtracking = Backtracking::new(shard.steps_max, choices);

@@ -64,10 +64,10 @@ impl SumsCandidate {
     pub fn follow(&mut self, other: &Self, ledger: &SumsLedger, update: u32, satisfied: &mut Vec<u32>) {
         self.sums.clone_from(&other.sums);
         ledger.postings(update).iter().for_each(|posting| self.sums[posting.place] += posting.added);
-        for (mine, its) in [(&mut self.open, &other.open), (&mut self.spare, &other.spare)] {
-            mine.clone_from(its);
-            if let Some(at) = mine.iter().position(|&each| each == update) {
-                mine.remove(at);
+        for (own, source) in [(&mut self.open, &other.open), (&mut self.spare, &other.spare)] {
+            own.clone_from(source);
+            if let Some(at) = own.iter().position(|&each| each == update) {
+                own.remove(at);
             }
         }
         (self.begun, self.cost, self.near, self.idle) = (other.begun, other.cost, other.near, other.idle);

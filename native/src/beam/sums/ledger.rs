@@ -26,9 +26,9 @@ pub struct Postings {
 }
 
 impl Postings {
-    pub fn new(forms: &[Shifts], count: usize) -> Self {
+    pub fn new(signatures: &[Shifts], count: usize) -> Self {
         let (mut all, mut starts, mut kinds, mut known) = (vec![], vec![0], vec![], FxHashMap::default());
-        for (shifts, ..) in forms {
+        for (shifts, ..) in signatures {
             all.extend(shifts.iter().map(|&(place, added, least, most)| Posting {
                 place,
                 added: added.into(),
@@ -46,7 +46,7 @@ impl Postings {
 /// A subhistory of an object with `count` sums.
 pub struct SumsLedger<'a> {
     pub shard: &'a Shard,
-    forms: &'a Postings,
+    signatures: &'a Postings,
     pub count: usize,
     /// The average duration of a completed operation.
     pub span: i64,
@@ -57,9 +57,9 @@ pub struct SumsLedger<'a> {
 }
 
 impl<'a> SumsLedger<'a> {
-    pub fn new(shard: &'a Shard, forms: &'a Postings) -> Self {
-        let (count, unmoved) = (forms.count, vec![false; forms.count]);
-        let mut this = Self { shard, forms, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
+    pub fn new(shard: &'a Shard, signatures: &'a Postings) -> Self {
+        let (count, unmoved) = (signatures.count, vec![false; signatures.count]);
+        let mut this = Self { shard, signatures, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
         let (mut complete, mut updates) = (1, 1);
         for each in 0..shard.form.len() as u32 {
             if this.ended(each) != NEVER {
@@ -84,12 +84,12 @@ impl<'a> SumsLedger<'a> {
     }
 
     pub fn kind(&self, each: u32) -> Option<u32> {
-        self.forms.kinds[self.shard.form[each as usize] as usize]
+        self.signatures.kinds[self.shard.form[each as usize] as usize]
     }
 
     pub fn postings(&self, each: u32) -> &'a [Posting] {
         let form = self.shard.form[each as usize] as usize;
-        &self.forms.all[self.forms.starts[form]..self.forms.starts[form + 1]]
+        &self.signatures.all[self.signatures.starts[form]..self.signatures.starts[form + 1]]
     }
 
     /// Returns how far the sums must change in total before the operation is possible.

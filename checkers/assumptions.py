@@ -17,7 +17,7 @@ from .reads_from.traced import Outside
 from .verdict import Refuted, Undecided, Verdict
 
 
-def starting(history: History, initial: Value | Missing) -> History:
+def with_initial_value(history: History, initial: Value | Missing) -> History:
     """Return the same history with `initial` as the initial value of its objects."""
     header = msgspec.structs.replace(history.header, initial=initial)
     return History(history.columns, header=header, notes=history.notes, path=history.path, lines=history.lines)
@@ -44,7 +44,7 @@ def possible_starts(verdict: Refuted, model: Model[Any] | None, history: History
 
 # --- anomalies of workload checkers that an incomplete history may explain
 
-FROM_THE_START: Final = frozenset(
+EXPLAINED_BY_INITIAL_STATE: Final = frozenset(
     {
         "aborted-read",
         "dequeued-before-enqueue",
@@ -59,16 +59,16 @@ FROM_THE_START: Final = frozenset(
 )
 """Anomaly kinds that an unknown initial state may explain."""
 
-BY_OTHERS: Final = FROM_THE_START | {"lost-write", "poll-skip", "int-poll-skip"}
+EXPLAINED_BY_OTHER_CLIENTS: Final = EXPLAINED_BY_INITIAL_STATE | {"lost-write", "poll-skip", "int-poll-skip"}
 """Anomaly kinds that unrecorded clients may explain."""
 
 
-def excused(verdict: Verdict, outside: Outside) -> Verdict:
+def allow_for_omissions(verdict: Verdict, outside: Outside) -> Verdict:
     """Return `verdict`, or Undecided if what `outside` allows the history to omit could explain its anomaly."""
     if outside == "nothing" or not isinstance(verdict, Refuted):
         return verdict
     anomaly = verdict.anomaly
-    is_explained = anomaly.kind in (FROM_THE_START if outside == "start" else BY_OTHERS)
+    is_explained = anomaly.kind in (EXPLAINED_BY_INITIAL_STATE if outside == "start" else EXPLAINED_BY_OTHER_CLIENTS)
     if not is_explained and not (outside == "anything" and verdict.checker == "total-queue"):
         return verdict
     cause = "the initial state" if outside == "start" else "a client outside the excerpt"

@@ -1,8 +1,8 @@
-"""Repairs and other shortcuts say what the search says without them, in the same steps in both engines.
+"""Every strategy agrees with the plain search, and takes the same steps in both backends.
 
-    UPHELD_LAWS=long pytest tests/differential/test_shortcuts.py
+    UPHELD_LAWS=long pytest tests/differential/test_strategies.py
 
-judges 3,000 histories of each model, and up to 75 long ones.
+checks 3,000 histories of each model, and up to 75 long ones.
 """
 
 from __future__ import annotations
@@ -300,7 +300,7 @@ def beam_cache(history, model, steps_max):
 
 
 @needs_core
-@pytest.mark.parametrize("room", [1, 2])
+@pytest.mark.parametrize("capacity", [1, 2])
 def test_the_beam_finds_the_order_of_a_small_cache_that_has_one_and_no_other(capacity) -> None:
     model, met = MODELS["lru-cache"](capacity), set()
     for seed in range(HISTORIES):
