@@ -132,7 +132,7 @@ class Anomaly:
     beside: tuple[Operation, ...]
     order: tuple[Operation, ...]
 
-    __match_args__ = ("kind", "story", "operations", "history", "facts", "graph")
+    __match_args__ = ("kind", "explanation", "operations", "history", "facts", "graph")
 
     @renamed_parameters(story="explanation")
     def __init__(
