@@ -15,7 +15,7 @@ from concurrent.futures import ProcessPoolExecutor
 from statistics import median
 from typing import Any, Final
 
-from direct import measured
+from monitors import measured
 from honest import Subject, honest
 
 from upheld.checkers.linearizability.prepare import prepare

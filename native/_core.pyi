@@ -15,21 +15,21 @@ _Clocks: TypeAlias = npt.NDArray[np.int32]
 _Lanes: TypeAlias = tuple[_Column, _Column, int]
 
 def search_cells(
-    shards: Sequence[_Columns],
+    subhistories: Sequence[_Columns],
     pure: Sequence[bool],
-    forms: Sequence[tuple[int, int, int, int, bool]],
+    signatures: Sequence[tuple[int, int, int, int, bool]],
     cell: tuple[int, int],
     texts: Sequence[str | None],
 ) -> list[_Answer]: ...
 def search_sums(
-    shards: Sequence[_Columns],
+    subhistories: Sequence[_Columns],
     pure: Sequence[bool],
-    forms: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
+    signatures: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
     count: int,
 ) -> list[_Answer]: ...
 def repair_orders(
     kind: str,
-    shards: Sequence[_Columns],
+    subhistories: Sequence[_Columns],
     facts: tuple[_Table, _Column, Sequence[bool]],
     joins: _Table,
     settings: tuple[int, int, int],
@@ -38,12 +38,12 @@ def sweep_cache(
     timetable: npt.NDArray[np.uint32], room: int, steps_max: int
 ) -> tuple[npt.NDArray[np.uint32], int, int | None]: ...
 def sweep_sums(
-    shards: Sequence[_Columns],
-    forms: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
+    subhistories: Sequence[_Columns],
+    signatures: Sequence[tuple[Sequence[tuple[int, int, int | None, int | None]], bool, bool]],
     count: int,
 ) -> list[tuple[npt.NDArray[np.uint32], int, int | None]]: ...
 def search_model(
-    shards: Sequence[_Columns],
+    subhistories: Sequence[_Columns],
     pure: Sequence[bool],
     starts: Sequence[int],
     step: Callable[[int, int], Sequence[int]],
@@ -51,13 +51,13 @@ def search_model(
 def decide_directly(
     algorithm: str,
     objects: tuple[_Narrow, int],
-    deed: npt.NDArray[np.uint8],
-    told: tuple[_Narrow, _Narrow, _Narrow],
+    kind: npt.NDArray[np.uint8],
+    columns: tuple[_Narrow, _Narrow, _Narrow],
     spans: tuple[_Column, _Column, npt.NDArray[np.bool_]],
     lists: tuple[_Narrow, _Column, int, int],
 ) -> list[tuple[npt.NDArray[np.uint32] | None, int | None] | None]: ...
-def element_codes(values: tuple[object, ...], added: _Column, answers: _Column) -> tuple[_Narrow, _Column] | None: ...
-def element_places(values: tuple[object, ...], added: _Column, answers: _Column) -> tuple[_Column, _Column] | None: ...
+def element_codes(values: tuple[object, ...], added: _Column, results: _Column) -> tuple[_Narrow, _Column] | None: ...
+def element_places(values: tuple[object, ...], added: _Column, results: _Column) -> tuple[_Column, _Column] | None: ...
 def code_lines(
     text: bytes, start: tuple[int, int], notation: str, answers: bool, observes: bool, tables: Sequence[Texts]
 ) -> tuple[int, int, list[bytes], list[int], bytes]: ...

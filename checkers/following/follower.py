@@ -12,7 +12,7 @@ from ...histories.formats.jsonl import encode_event
 from ...histories.history import History
 from ...histories.reading import DEFAULT_OPTIONS, ReadingOptions
 from ...histories.spool import Spool
-from ...specs.model import Model, model_name
+from ...specs.model import Model, get_with_initial, model_name
 from ..assess import assess
 from ..assessment import Assessment, Question
 from ..linearizability.observed import unread_notes
@@ -147,7 +147,7 @@ class Follower:
         self.is_refuted = is_final and isinstance(found.verdict, Refuted)
         if is_final and self._lines >= self._window and _is_plain(history, found):
             model: Any = found.about.model
-            has_initial = hasattr(model, "starting") and not isinstance(history.header.initial, Missing)
+            has_initial = get_with_initial(model) is not None and not isinstance(history.header.initial, Missing)
             self._tails = Tails(model.starting(history.header.initial) if has_initial else model)
             self._tails_hold(history)
 

@@ -14,9 +14,8 @@ from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.history import History, HistoryBuilder
 from ...histories.turns import READS
 from ...histories.values import Value, identity
-from ...specs.model import ActsAs, Model, acts_as, is_shipped, member
+from ...specs.model import ActsAs, Model, acts_as, get_touches, is_by_process, is_cell, is_shipped
 from ...specs.objects.queue import Queue
-from ..linearizability.assumptions import is_cell
 from ..linearizability.observed import observed
 from ..linearizability.portfolio import STRATEGIES, Options, Run
 from ..linearizability.prepare import OpSignature, signature_of
@@ -59,7 +58,7 @@ class Resumed:
     @property
     def touches(self) -> Any:
         """The model's `touches`, if its state is a single cell."""
-        return member(self._model, "touches") if is_cell(self._model) else None
+        return get_touches(self._model) if is_cell(self._model) else None
 
     @property
     def cells_start(self) -> Any:
@@ -86,7 +85,7 @@ class Tail:
         self.operations = [each for each in self.operations if not _is_irrelevant(each)]
         if not self.operations:
             return True
-        history, by_event = _history(self.operations, by_process=getattr(self._model, "by_process", False))
+        history, by_event = _history(self.operations, by_process=is_by_process(self._model))
         order = self._order(history, steps_max)
         if order is not None and len(self.operations) > keep:
             since = min(each.began for each in self.operations[-keep:])

@@ -18,7 +18,7 @@ import numpy as np
 
 from ...histories.event import Missing
 from ...histories.values import Map, Value, identity, to_json
-from ...specs.model import Call, Model, is_pure, put_by, shown_by
+from ...specs.model import Call, Model, append_actions, get_may_begin, is_cell, is_pure, put_by, shown_by
 from ..reads_from.traced import Outside
 from .prepare import OpSignature, SignatureTable
 from .progress import Progress, Widened
@@ -56,14 +56,9 @@ class OutsideValues(msgspec.Struct, frozen=True):
         return [self.foreign[each] for each in wanted if each in self.foreign]
 
 
-def is_cell(model: Model[Any]) -> bool:
-    """Return whether the model's state is simply the value that it holds."""
-    return bool(getattr(model, "is_cell", False))
-
-
 def suggested_starts(model: Model[Any], calls: Sequence[tuple[Call, Value | Missing]]) -> list[Any]:
     """Return the initial states that a non-cell model suggests for these calls and results, given in completion order."""
-    rule = getattr(model, "may_begin", None)
+    rule = get_may_begin(model)
     return [] if rule is None else list(rule(calls))
 
 
@@ -76,7 +71,7 @@ def values_of(model: Model[Any], calls: Iterable[tuple[Call, Value | Missing]]) 
             shown.setdefault(identity(value), value)
     writes = [call for call, result in known if isinstance(result, Missing) or not is_pure(model, call, result)]
     written = {identity(value) for call in writes for value in put_by(model, call)}
-    ends = {str(call.argument) for call, _ in known if call.action in getattr(model, "appends", ())} - {""}
+    ends = {str(call.argument) for call, _ in known if call.action in append_actions(model)} - {""}
     waiting = [value for value in shown.values() if isinstance(value, str)] if ends else []
     while waiting:
         value = waiting.pop()

@@ -11,7 +11,7 @@ from msgspec import structs
 from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import to_json
-from ...specs.model import Model, model_name
+from ...specs.model import Model, get_with_initial, model_name
 from ...specs.objects.registry import guess_model, model_named
 from ..reads_from.own_order import in_own_order
 from ..reads_from.traced import Outside
@@ -106,6 +106,6 @@ class Linearizable:
         notes = []
         if named is not None and named != model_name(model):
             notes.append(f"the header names the model {named}, but the history was checked against {model_name(model)}")
-        if not isinstance(initial, Missing) and not hasattr(model, "starting"):
+        if not isinstance(initial, Missing) and get_with_initial(model) is None:
             notes.append(f"the header's initial value {to_json(initial)} is ignored; the model defines its own")
         return model, tuple(notes)

@@ -12,7 +12,16 @@ import numpy.typing as npt
 
 from ...histories.columns import ABSENT, Table
 from ...histories.event import MISSING
-from ...specs.model import Model, Touch, acknowledgements, member
+from ...specs.model import (
+    DequeShape,
+    Model,
+    Touch,
+    acknowledgements,
+    cells_capacity,
+    cells_start,
+    deque_shape,
+    get_touches,
+)
 from ..reads_from.traced import Outside
 from .prepare import OpSignature, is_described_exactly
 from .subhistory import Integers
@@ -83,10 +92,10 @@ class Facts(NamedTuple):
 
 def facts_of(model: Model[Any], signatures: Sequence[OpSignature], outside: Outside) -> Facts | None:
     """Return the facts of these signatures, or None if the model provides none."""
-    if member(model, "touches"):
+    if get_touches(model):
         return _cell_facts(model, signatures, outside)
-    if member(model, "as_row") and not any(signature.optional for signature in signatures):
-        return _deque_facts(model, signatures)
+    if (shape := deque_shape(model)) and not any(signature.optional for signature in signatures):
+        return _deque_facts(model, shape, signatures)
     return None
 
 
@@ -105,8 +114,8 @@ def _cell_facts(model: Any, signatures: Sequence[OpSignature], outside: Outside)
     by_signature = [[*touches(each.call, each.result)] for each in signatures]
     whose, flat = np.repeat(np.arange(len(signatures)), [*map(len, by_signature)]), [*chain.from_iterable(by_signature)]
     names, finds, leaves, appending, misses = ([*map(attrgetter(name), flat)] for name in Touch.__struct_fields__)
-    start, found, left, missed = values.code(member(model, "cells_start")), *map(values.codes, (finds, leaves, misses))
-    appends, capacity = np.array(appending, dtype=np.bool_), member(model, "cells_room") or 0
+    start, found, left, missed = values.code(cells_start(model)), *map(values.codes, (finds, leaves, misses))
+    appends, capacity = np.array(appending, dtype=np.bool_), cells_capacity(model)
     if capacity and start in left:  # a cell that holds the initial value looks the same as an evicted one
         return None
     is_exact, joins = is_described_exactly(model, signatures) and outside == "nothing", list[Join]()
@@ -159,8 +168,8 @@ def _made_inside(written: Sequence[int], joins: Sequence[Join]) -> list[int]:
     return [*made.difference(foreign)]
 
 
-def _deque_facts(model: Any, signatures: Sequence[OpSignature]) -> Facts:
-    ends, capacity, reach, waits = model.as_row
+def _deque_facts(model: Model[Any], shape: DequeShape, signatures: Sequence[OpSignature]) -> Facts:
+    ends, capacity, reach, waits = shape
     adding, rows = acknowledgements(model), list[tuple[int, int, Any]]()
     for signature in signatures:
         action, element = signature.call.action, signature.result

@@ -11,7 +11,7 @@ import numpy.typing as npt
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Value, identity, same
-from ...specs.model import acknowledgements
+from ...specs.model import acknowledgements, get_accepts
 from .prepare import OpSignature, Prepared, SignatureTable
 from .subhistory import NEVER
 from .transitions import outcomes
@@ -80,8 +80,8 @@ def _is_constant(
 
 def _results(signatures: SignatureTable, state: Any, signature: OpSignature) -> list[Value]:
     model = signatures.model
-    if hasattr(model, "accepts"):
-        return [signature.result for _ in model.accepts(state, signature.call, signature.result)]  # type: ignore[misc]
+    if (accepts := get_accepts(model)) is not None:
+        return [signature.result for _ in accepts(state, signature.call, signature.result)]
     return [result for _, result in model.step(state, signature.call)]
 
 
@@ -94,5 +94,5 @@ def _states(signatures: SignatureTable) -> Iterator[Any]:
         if after:
             state = after[-1]
             yield state
-        if hasattr(signatures.model, "accepts"):
+        if get_accepts(signatures.model) is not None:
             yield from outcomes(signatures.model, state, signature)  # for such a model, the state depends on the result

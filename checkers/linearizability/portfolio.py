@@ -24,7 +24,15 @@ from typing import Any, Final, Literal, NamedTuple, Self, TypeAlias
 from ... import native
 from ...histories.history import History
 from ...specs.consistency.lattice import Contradiction
-from ...specs.model import Model, is_shipped, member, started
+from ...specs.model import (
+    Model,
+    deque_shape,
+    get_state_after,
+    get_states_before,
+    get_touches,
+    is_shipped,
+    started,
+)
 from ...specs.objects.bank import Bank
 from ...specs.objects.counter import Counter
 from ..reads_from.traced import Outside
@@ -154,7 +162,7 @@ def _search_opaque_model(run: Run) -> None:
     """Give the search the whole budget if the model declares nothing that another strategy could use."""
     model = run.model
     if not counting.is_owned_lock(model) and not any(
-        member(model, name) for name in ("touches", "as_row", "leaves", "meets")
+        hint(model) for hint in (get_touches, deque_shape, get_state_after, get_states_before)
     ):
         _search(run.backend, [(each, each.remaining) for each in run.objects])
         run.is_finished = True

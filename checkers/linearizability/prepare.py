@@ -17,7 +17,22 @@ from ...histories.event import MISSING, Kind, Missing, Operation, repeats
 from ...histories.history import History
 from ...histories.pairing import Pairing
 from ...histories.values import Value, identities
-from ...specs.model import Call, Model, Shift, acknowledgements, is_pure, is_shipped, member, model_name, shard_of
+from ...specs.model import (
+    Call,
+    Model,
+    Shift,
+    acknowledgements,
+    get_accepts,
+    get_is_pure,
+    get_shifts,
+    get_validate,
+    hints_are_exact,
+    is_by_process,
+    is_pure,
+    model_name,
+    shard_of,
+    sums_of,
+)
 from .monitors.values import place_of
 from .subhistory import NEVER, Integers, Subhistory
 
@@ -49,7 +64,7 @@ class SignatureTable:
 
     def __init__(self, model: Model[Any], distinct: Iterable[OpSignature] = ()) -> None:
         self.model, self._signatures = model, [*distinct]
-        rule = getattr(model, "is_pure", lambda *_: False)
+        rule = get_is_pure(model) or (lambda *_: False)
         self.pure = [
             signature.result is not MISSING and bool(rule(signature.call, signature.result))
             for signature in self._signatures
@@ -81,14 +96,14 @@ class SignatureTable:
 
     def as_sums(self) -> tuple[list[tuple[list[Shift], bool, bool]], int] | None:
         """Return (shifts, is pending, is optional) for each signature and the number of sums, or None if not sums."""
-        shifts, new = member(self.model, "shifts"), self._signatures[len(self._sums) :]
+        shifts, new = get_shifts(self.model), self._signatures[len(self._sums) :]
         if shifts is None or not is_described_exactly(self.model, new):
             return None
         self._sums += [
             ([*shifts(signature.call, signature.result)], signature.result is MISSING, signature.optional)
             for signature in new
         ]
-        count = max(len(member(self.model, "sums")), 1)
+        count = max(len(sums_of(self.model)), 1)
         return (self._sums, count) if count <= SUMS_MAX else None
 
     def pending(self, code: int) -> int:
@@ -120,10 +135,10 @@ def is_described_exactly(model: Model[Any], signatures: Iterable[OpSignature]) -
     result_types = {
         (signature.call.action, type(signature.result)) for signature in signatures if signature.result is not MISSING
     }
-    usual = hasattr(model, "accepts") or all(
+    usual = get_accepts(model) is not None or all(
         kind is type(known[action]) for action, kind in result_types if action in known
     )
-    return usual and is_shipped(model) and getattr(model, "tells_all", True)
+    return usual and hints_are_exact(model)
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,7 +215,7 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     for code, name in enumerate(columns.actions):
         if name in known:
             result[is_silent & (action == code)] = place_of(known[name], values)
-    is_cut_off, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), getattr(model, "by_process", False)
+    is_cut_off, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
     process = columns.process[pairing.invocation] if by_process else np.zeros_like(kind)
     first, which = _distinct((action, key, argument, result, is_cut_off, process))
 
@@ -211,9 +226,9 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
         raise MalformedHistory("an operation does not fit the model")
     processes = of(columns.processes if by_process else [None], process)
     calls = [*map(Call, of(columns.actions, action), of(values, key), of(values, argument), processes)]
-    if (examine := getattr(model, "examine", None)) is not None:
+    if (validate := get_validate(model)) is not None:
         for call in calls:
-            examine(call)
+            validate(call)
     return SignatureTable(model, map(OpSignature, calls, of(values, result), is_cut_off[first].tolist())), which
 
 
@@ -255,10 +270,10 @@ def _validate_operation(history: History, model: Model[Any], operation: Operatio
             f"the model {model_name(model)} has no action {operation.action!r}, which process {operation.process} "
             f"invokes at event {operation.invocation}; it has {', '.join(sorted(model.actions))}"
         )
-    examine = getattr(model, "examine", None)
-    if examine is not None:
+    validate = get_validate(model)
+    if validate is not None:
         try:
-            examine(call_of(model, operation))
+            validate(call_of(model, operation))
         except MalformedHistory as problem:
             raise problem.located(**history.where(operation.invocation)) from problem
     result_of(history, model, operation)
@@ -272,7 +287,7 @@ def signature_of(history: History, model: Model[Any], operation: Operation) -> O
 
 def call_of(model: Model[Any], operation: Operation) -> Call:
     """Return the call of an operation, including its process if the model needs that."""
-    process = operation.process if getattr(model, "by_process", False) else None
+    process = operation.process if is_by_process(model) else None
     return Call(operation.action, operation.key, operation.argument, process)
 
 

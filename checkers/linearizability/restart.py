@@ -17,7 +17,7 @@ from typing import Final
 
 import numpy as np
 
-from ...specs.model import member
+from ...specs.model import get_state_after, get_states_before
 from .prepare import SignatureTable
 from .progress import Progress
 from .result import Segment, StrategyResult
@@ -81,8 +81,8 @@ def _anchors(
     subhistory: Subhistory, stuck: int, signatures: SignatureTable, transitions: Transitions
 ) -> Iterator[tuple[int, Sequence[int]]]:
     """Yield the anchors, latest first, with their states. An anchor stays in its segment, so it must be possible there."""
-    leaves = member(signatures.model, "leaves")
-    states_of = leaves or member(signatures.model, "meets")
+    leaves = get_state_after(signatures.model)
+    states_of = leaves or get_states_before(signatures.model)
     for anchor in np.flatnonzero(subhistory.ended < subhistory.began[stuck])[::-1] if states_of else ():
         code = int(subhistory.signature[anchor])
         states = (

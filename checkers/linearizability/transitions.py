@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from ...histories.event import Missing
 from ...histories.values import Value, identity, same
-from ...specs.model import Call, Model
+from ...specs.model import Call, Model, get_accepts
 from .prepare import BARRIER, OpSignature, SignatureTable
 
 Transition = Callable[[int, int], tuple[int, ...]]
@@ -94,7 +94,7 @@ def outcomes(model: Model[Any], state: Any, signature: OpSignature) -> Iterable[
 
 
 def _effects(model: Model[Any], state: Any, signature: OpSignature) -> Iterable[Any]:
-    accepts = getattr(model, "accepts", None)
+    accepts = get_accepts(model)
     if accepts is not None:
         yield from accepts(state, signature.call, signature.result)
         return

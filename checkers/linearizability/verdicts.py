@@ -10,7 +10,7 @@ import numpy as np
 from ...histories.history import History
 from ...histories.pairing import operations
 from ...histories.values import identity, to_json
-from ...specs.model import Model, model_name
+from ...specs.model import Model, get_explain, model_name
 from ..reads_from.reading import assumed, why_nothing_is_proven
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .assumptions import Assumptions
@@ -118,7 +118,7 @@ def refuted_by_rule(part: History, model: Model[Any], notes: tuple[str, ...], mo
     if len(shown) > SMALL_COUNTEREXAMPLE_MAX and (prefix := monitor.refuted_prefix) is not None:
         part, shown = prefix, prefix.operations
         (last,) = (each for each in shown if each.invocation == monitor.suspect)
-        explain = getattr(model, "explain", None)
+        explain = get_explain(model)
         start = "" if explain is None else f"; initially, {explain(model.initial(), call_of(model, last))}"
         remarks.append(f"These are all operations up to event {monitor.event}, at which {last} completes{start}")
     elif len(shown) > SMALL_COUNTEREXAMPLE_MAX:

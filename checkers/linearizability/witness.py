@@ -12,9 +12,9 @@ import numpy.typing as npt
 from ...histories.event import Kind, Operation, repeats
 from ...histories.history import History
 from ...histories.values import Value, identity, same
-from ...specs.model import Call, Model, acknowledgements, shard_of, started
+from ...specs.model import Call, Model, acknowledgements, get_accepts, is_by_process, is_cell, shard_of, started
 from ..reads_from.traced import Outside
-from .assumptions import OutsideValues, is_cell, suggested_starts, values_of
+from .assumptions import OutsideValues, suggested_starts, values_of
 from .prepare import without_unknown_reads
 
 
@@ -94,7 +94,7 @@ def _by_object(history: History, model: Model[Any]) -> Mapping[Any, dict[int, Op
 
 
 def _call(model: Model[Any], operation: Operation) -> Call:
-    process = operation.process if getattr(model, "by_process", False) else None
+    process = operation.process if is_by_process(model) else None
     return Call(operation.action, operation.key, operation.argument, process)
 
 
@@ -144,8 +144,8 @@ def _result(model: Model[Any], operation: Operation) -> Any:
 def _after(states: Mapping[Any, Any], operation: Operation, model: Model[Any]) -> dict[Any, Any]:
     """Return the possible next states, keyed by identity."""
     call, result = _call(model, operation), _result(model, operation)
-    if hasattr(model, "accepts"):
-        reached = [after for state in states.values() for after in model.accepts(state, call, result)]
+    if (accepts := get_accepts(model)) is not None:
+        reached = [after for state in states.values() for after in accepts(state, call, result)]
     else:
         reached = [
             after

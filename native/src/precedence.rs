@@ -1,7 +1,7 @@
 //! A precedence graph over rows, with a topological order and vector clocks.
 
 use crate::clocks::{raise, Chains, Position};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// The direct predecessors of each row, and a topological order.
 pub struct Precedence {
@@ -24,7 +24,7 @@ impl Precedence {
     /// Builds the graph from (sources, targets) columns of row indices below `rows`. O(rows + edges).
     pub fn new(rows: usize, edges: &[(&[i64], &[i64])]) -> Self {
         let edges = edges.iter().flat_map(|&(before, after)| after.iter().zip(before));
-        let (before, starts) = parted(edges.map(|(&row, &cause)| (row as usize, cause as u32)), rows);
+        let (before, starts) = counting_sort(edges.map(|(&row, &cause)| (row as usize, cause as u32)), rows);
         let mut this = Self { before, starts, order: Vec::with_capacity(rows) };
         this.sort();
         this

@@ -1,6 +1,6 @@
 //! Saturates the order that a session's reads impose on its view, using vector clocks that only grow.
 //!
-//! This follows `checkers/causality/views_search.py` step by step, except that a read whose past has grown is rechecked
+//! This follows `checkers/sequential/saturation.py` step by step, except that a read whose past has grown is rechecked
 //! only against the new part.
 
 use std::borrow::Cow;

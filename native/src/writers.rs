@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use crate::clocks::{Chains, Position};
+use crate::counting_sort::counting_sort;
 use crate::gallop::gallop;
-use crate::parted::parted;
 
 /// A write's row and its position in its chain.
 #[derive(Clone, Copy, Default)]
@@ -34,7 +34,7 @@ impl Writers {
             let position = chains.positions[row as usize];
             (position.chain as usize, (Write { row: row as u32, position }, key as u32))
         });
-        let (mut writes, chain_starts) = parted(by_chain, chains.count);
+        let (mut writes, chain_starts) = counting_sort(by_chain, chains.count);
         for bounds in chain_starts.windows(2) {
             writes[bounds[0] as usize..bounds[1] as usize].sort_by_key(|(write, _)| write.position.place);
         }
@@ -44,7 +44,7 @@ impl Writers {
                 groups.push((key as usize, position.chain));
             }
         }
-        let (chains, first_group) = parted(groups.into_iter(), keys);
+        let (chains, first_group) = counting_sort(groups.into_iter(), keys);
         let mut group = first_group.clone(); // each key's group in the current chain
         let locate = |&(Write { position, .. }, key): &(Write, u32)| {
             let group = &mut group[key as usize];
@@ -54,7 +54,7 @@ impl Writers {
         let chain_writes: Vec<_> = writes.iter().map(locate).collect();
         let by_group =
             chain_writes.iter().zip(&writes).map(|(&(place, group), (write, _))| (group as usize, (place, write.row)));
-        let (writers, begins) = parted(by_group, chains.len());
+        let (writers, begins) = counting_sort(by_group, chains.len());
         Self { chains, first_group, writers, begins, chain_writes, chain_starts }
     }
 

@@ -344,7 +344,7 @@ def test_a_stale_read_refutes_a_cache_however_hard_it_is_to_tell_which_keys_it_k
 def test_keys_that_are_decided_side_by_side_have_the_same_verdict(anomaly, tmp_path, monkeypatch) -> None:
     history = generated(tmp_path, model="register", keys=5, pending=0.1, failing=0.1, anomaly=anomaly)
     alone = Linearizable().check(history)
-    monkeypatch.setattr("upheld.checkers.linearizability.monitors.natively.LONG", 10)
+    monkeypatch.setattr("upheld.checkers.linearizability.monitors.rust_backend.OPERATIONS_PER_THREAD_MIN", 10)
     assert Linearizable().check(history) == alone
 
 

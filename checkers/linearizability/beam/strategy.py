@@ -10,7 +10,7 @@ import numpy as np
 
 from .... import native
 from ....specs.consistency.lattice import Contradiction
-from ....specs.model import member
+from ....specs.model import cells_capacity
 from ..facts import Facts
 from ..prepare import SignatureTable
 from ..progress import Progress
@@ -28,7 +28,7 @@ BOUND_MAX: Final = 2**48
 
 def missing_core_hint(signatures: SignatureTable) -> str:
     """Return the text to append to an undecided verdict of the Python fallback, or "" if no beam search applies."""
-    if _small_sums(signatures) is None and not 0 < (member(signatures.model, "cells_room") or 0) <= CAPACITY_MAX:
+    if _small_sums(signatures) is None and not 0 < cells_capacity(signatures.model) <= CAPACITY_MAX:
         return ""
     install = "install upheld with Rust (cargo) on the PATH, and leave UPHELD_ENGINE unset"
     return f". The Rust core's beam search may decide this history: {install if native.core is None else 'use the native engine'}"

@@ -9,7 +9,7 @@ import msgspec
 
 from ....histories.event import Missing
 from ....histories.values import Value, identity
-from ....specs.model import Call
+from ....specs.model import Call, get_accepts, get_explain, steps_tell
 from ..prepare import SignatureTable
 from ..search.backend import Backend
 from ..transitions import Transitions
@@ -65,8 +65,8 @@ class RecordingTransitions:
 
     def __init__(self, transitions: Transitions, signatures: SignatureTable, call: Call) -> None:
         self._transitions, self._call, self._asked = transitions, call, signatures.code(ASKED)
-        self._enumerates = not hasattr(signatures.model, "accepts") or getattr(signatures.model, "steps_tell", False)
-        self._explain = getattr(signatures.model, "explain", None)
+        self._enumerates = get_accepts(signatures.model) is None or steps_tell(signatures.model)
+        self._explain = get_explain(signatures.model)
         self._pairs: list[tuple[int, int]] = []
         self._codes: dict[tuple[int, int], int] = {}
         self._results: list[AllowedResult] = []

@@ -15,7 +15,7 @@ from ....histories.history import History
 from ....histories.pairing import operations as operations_of
 from ....histories.turns import READS
 from ....histories.values import identity, same
-from ....specs.model import Model, put_by, shard_of, shown_by
+from ....specs.model import Model, get_puts, put_by, shard_of, shown_by
 from ...verdict import Anomaly
 from ..certificates import confirm_anchored_counterexample
 from ..prepare import Prepared, call_of, result_of, signature_of
@@ -185,7 +185,7 @@ def _refusals(history: History, model: Model[Any], example: Counterexample) -> I
     """Yield a line about a rejected attempt to write the value that was read, if no other operation wrote it."""
     last = example.last.operation
     call, result = call_of(model, last), result_of(history, model, last)
-    if isinstance(result, Missing) or example.sources or not hasattr(model, "puts"):
+    if isinstance(result, Missing) or example.sources or get_puts(model) is None:
         return
     shown, pairing = {*map(identity, shown_by(model, call, result))}, history.pairing
     false_codes = [code for code, value in enumerate(history.columns.values) if value is False]

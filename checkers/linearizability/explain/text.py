@@ -9,7 +9,18 @@ from typing import Any, Final
 from ....histories.event import MISSING, Kind, Missing, Operation
 from ....histories.history import History
 from ....histories.values import Value, identity, same, to_json
-from ....specs.model import Model, acknowledgements, is_pure, member, put_by, shown_by
+from ....specs.model import (
+    Model,
+    acknowledgements,
+    adds_up,
+    append_actions,
+    get_state_after,
+    is_by_process,
+    is_cell,
+    is_pure,
+    put_by,
+    shown_by,
+)
 from ..assumptions import UNSEEN
 from ..formatting import NAMES_MAX, format_operations, several
 from ..prepare import SignatureTable, call_of, result_of
@@ -130,13 +141,13 @@ class _Text:
         if lacking or besides:
             shown = (f"{verb} show {several(some)}" for verb, some in (("must", lacking), ("cannot", besides)) if some)
             yield f"Given these operations, it {', and '.join(shown)}"
-        elif isinstance(self.result, bool) or not getattr(self.model, "is_cell", False):
+        elif isinstance(self.result, bool) or not is_cell(self.model):
             must = f"must return {self.bound(allowed) or _either(_named(allowed))}" if allowed else "is not possible"
             yield f"Given these operations, it {must}{_because(allowed_results)}"
 
     def determines_state(self, operation: Operation | None, since: int) -> bool:
         """Return whether `operation` was invoked after position `since` and determines the state by itself."""
-        leaves = member(self.model, "leaves")
+        leaves = get_state_after(self.model)
         if operation is None or leaves is None or operation.began < since:
             return False
         return bool([*leaves(call_of(self.model, operation), result_of(self.history, self.model, operation))])
@@ -152,7 +163,7 @@ class _Text:
     def bound(self, allowed: Sequence[Any]) -> str:
         """Return a phrase such as `at least 7` if a sum has many allowed values and the result is outside their range."""
         result: Any = self.result
-        is_sum = getattr(self.model, "adds_up", False) and all(type(each) is int for each in (*allowed, result))
+        is_sum = adds_up(self.model) and all(type(each) is int for each in (*allowed, result))
         if not is_sum or len(allowed) <= NAMES_MAX or min(allowed) < result < max(allowed):
             return ""
         return f"at least {min(allowed)}" if result < min(allowed) else f"at most {max(allowed)}"
@@ -225,14 +236,14 @@ class _Text:
         call, result = call_of(self.model, part.operation), result_of(self.history, self.model, part.operation)
         if not isinstance(result, Missing) and is_pure(self.model, call, result):
             return False
-        if call.action in getattr(self.model, "appends", ()) and isinstance(value, str) and call.argument:
+        if call.action in append_actions(self.model) and isinstance(value, str) and call.argument:
             return value.endswith(str(call.argument))
         return identity(value) in map(identity, put_by(self.model, call))
 
     def called(self, operation: Operation) -> str:
         """Format a call as `write(7)`, with its process if the model distinguishes processes."""
         arguments = [_short(part) for part in (operation.key, operation.argument) if part is not None]
-        by = f" by process {operation.process}" if getattr(self.model, "by_process", False) else ""
+        by = f" by process {operation.process}" if is_by_process(self.model) else ""
         if isinstance(operation.argument, tuple) and sum(map(len, arguments)) > CALL_MAX:
             return f"the {operation.action} of process {operation.process}"
         return f"{operation.action}({', '.join(arguments)}){by}"

@@ -7,7 +7,7 @@ from typing import Any
 
 from ....histories.event import Missing
 from ....histories.values import identity
-from ....specs.model import put_by, shown_by
+from ....specs.model import append_actions, put_by, shown_by
 from ..prepare import SignatureTable
 from .prefix import Part, Prefix
 
@@ -26,7 +26,7 @@ def writers(signatures: SignatureTable, last: Part, parts: Sequence[Part], prefi
     for part in parts:
         if part.operation is not last.operation:
             by_signature.setdefault(part.signature, []).append(part)
-    appends = getattr(signatures.model, "appends", ())
+    appends = append_actions(signatures.model)
     ends = {str(signature.call.argument) for signature in signatures if signature.call.action in appends} - {""}
     lengths = sorted({*map(len, ends)})
     found: dict[int, Part] = {}

@@ -4,9 +4,9 @@ Each monitor is a module here, and is the reference for its Rust version in `nat
 order or the same core, and leave the same histories undecided. A monitor module defines:
 
 - `METHOD`: a description of the algorithm, for the verdict.
-- `DEEDS`: the operations of its object, keyed by the names that a model uses in `acts_as`. See `operations.OpKind`.
+- `OP_KINDS`: the operations of its object, keyed by the names that a model uses in `acts_as`. See `operations.OpKind`.
 - `RULE`: a description of the violated rule, if a core is not a self-contained history.
-- `ADDS_UP`: true if a result depends on all earlier operations, so that a small core would be misleading by itself.
+- `IS_CUMULATIVE`: true if a result depends on all earlier operations, so that a small core would be misleading by itself.
 - `decide(operations)`: returns a `Linearization`, a `Core`, or None if the monitor does not apply.
 
 Monitors are registered in `ALGORITHMS` and in `native/src/monitors/mod.rs`. `native/difftest/` tests the Rust versions

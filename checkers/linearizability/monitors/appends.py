@@ -14,8 +14,8 @@ from .operations import Core, Encoding, Linearization, Operations, OpKind
 
 METHOD: Final = "matching observed elements with appends"
 RULE: Final = "a read must contain each earlier append exactly once, and all reads must agree on the order"
-ADDS_UP: Final = True
-DEEDS: Final = {
+IS_CUMULATIVE: Final = True
+OP_KINDS: Final = {
     "append": OpKind(chains.APPEND, Encoding.VALUE),
     "get": OpKind(chains.GET, result=Encoding.LIST),
 }

@@ -12,9 +12,9 @@ from __future__ import annotations
 from . import containers
 from .containers import Contents, Discipline, EarliestEnd, EmptyTakes
 from .operations import Core, Linearization, Operations
-from .queue import DEEDS
+from .queue import OP_KINDS
 
-__all__ = ["DEEDS", "METHOD", "decide"]
+__all__ = ["OP_KINDS", "METHOD", "decide"]
 
 METHOD = "the lifetimes of elements"
 

@@ -17,9 +17,9 @@ from .ranks import Inversion, order_by_rank
 
 METHOD: Final = "counting increments"
 RULE: Final = "a read must count all earlier increments, no later ones, and at least as many as any earlier read"
-ADDS_UP: Final = True
+IS_CUMULATIVE: Final = True
 ADD, LOOK = range(2)
-DEEDS: Final = {"add": OpKind(ADD, Encoding.ONE), "look": OpKind(LOOK, result=Encoding.NUMBER)}
+OP_KINDS: Final = {"add": OpKind(ADD, Encoding.ONE), "look": OpKind(LOOK, result=Encoding.NUMBER)}
 
 
 def decide(operations: Operations) -> Linearization | Core:

@@ -17,9 +17,9 @@ from .ranks import Inversion, order_by_rank
 
 METHOD: Final = "matching observed elements with adds"
 RULE: Final = "a read must contain everything added or read before it, and of any two reads one must contain the other"
-ADDS_UP: Final = True
+IS_CUMULATIVE: Final = True
 ADD, LOOK = range(2)
-DEEDS: Final = {"add": OpKind(ADD, Encoding.VALUE), "look": OpKind(LOOK, result=Encoding.LIST)}
+OP_KINDS: Final = {"add": OpKind(ADD, Encoding.VALUE), "look": OpKind(LOOK, result=Encoding.LIST)}
 
 
 def decide(operations: Operations) -> Linearization | Core:

@@ -20,7 +20,7 @@ from .ranks import Inversion, order_by_rank
 METHOD: Final = "the returned offsets"
 RULE: Final = "offsets must number the appends in order, and a read must find any entry appended before it"
 APPEND, READ = range(2)
-DEEDS: Final = {
+OP_KINDS: Final = {
     "append": OpKind(APPEND, Encoding.ELEMENT, Encoding.NUMBER),
     "read": OpKind(READ, Encoding.NUMBER, Encoding.VALUE),
 }

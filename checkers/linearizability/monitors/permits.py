@@ -24,9 +24,9 @@ from .ranks import Inversion, order_by_rank
 
 METHOD: Final = "ordering the state changes"
 RULE: Final = "the capacity must never be exceeded, and no request may be rejected while there is capacity"
-ADDS_UP: Final = True
+IS_CUMULATIVE: Final = True
 TAKE, GIVE, LOOK = range(3)
-DEEDS: Final = {
+OP_KINDS: Final = {
     "take": OpKind(TAKE, result=Encoding.BOOLEAN),
     "give": OpKind(GIVE, result=Encoding.BOOLEAN),
     "look": OpKind(LOOK, result=Encoding.BOOLEAN),

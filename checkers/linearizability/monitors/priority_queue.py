@@ -26,10 +26,10 @@ from .containers import (
     empty_moments,
 )
 from .operations import Core, Encoding, Linearization, Operations, OpKind
-from .queue import DEEDS as QUEUE_OP_KINDS
+from .queue import OP_KINDS as QUEUE_OP_KINDS
 
 METHOD: Final = "the lifetimes and priorities of elements"
-DEEDS: Final = {**QUEUE_OP_KINDS, "add": OpKind(ADD, Encoding.RANKED)}
+OP_KINDS: Final = {**QUEUE_OP_KINDS, "add": OpKind(ADD, Encoding.RANKED)}
 
 
 def decide(operations: Operations) -> Linearization | Core | None:

@@ -30,7 +30,7 @@ from .containers import (
 from .operations import Core, Encoding, Linearization, Operations, OpKind
 
 METHOD: Final = "the order of insertions and removals"
-DEEDS: Final = {
+OP_KINDS: Final = {
     "add": OpKind(ADD, Encoding.ELEMENT),
     "take": OpKind(TAKE, result=Encoding.VALUE),
     "look": OpKind(LOOK, result=Encoding.VALUE),

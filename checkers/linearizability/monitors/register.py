@@ -18,7 +18,7 @@ from .register_ops import CAS, READ, SWAP, WRITE, has_invalid_result
 from .unique_writes import UniqueWrites, WriteConflict
 
 METHOD: Final = "matching reads with writes"
-DEEDS: Final = {
+OP_KINDS: Final = {
     "read": OpKind(READ, result=Encoding.VALUE),
     "write": OpKind(WRITE, Encoding.VALUE),
     "clear": OpKind(WRITE),

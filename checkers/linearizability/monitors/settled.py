@@ -63,8 +63,8 @@ class MonitorRun:
         self.history, self._columns = history, columns
         self.method: str = algorithm.METHOD
         self.rule: str | None = getattr(algorithm, "RULE", None)
-        self._op_kinds = algorithm.DEEDS
-        self._adds_up = getattr(algorithm, "ADDS_UP", False)
+        self._op_kinds = algorithm.OP_KINDS
+        self._adds_up = getattr(algorithm, "IS_CUMULATIVE", False)
         self.results = [_to_result(*output) for output in outputs]
         self.orders = [result.order for result in self.results]
         refuted = [
@@ -200,7 +200,7 @@ def settled(history: History, model: Model[Any], engine: str | None) -> MonitorR
     while acts is not None and acts.kind in ALGORITHMS:
         algorithm = ALGORITHMS[acts.kind]
         try:
-            columns = columns_of(history, model, acts, algorithm.DEEDS)
+            columns = columns_of(history, model, acts, algorithm.OP_KINDS)
         except Unfit:
             acts = acts.otherwise
             continue

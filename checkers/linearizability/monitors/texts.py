@@ -14,8 +14,8 @@ from .operations import Encoding, OpKind
 
 METHOD: Final = appends.METHOD
 RULE: Final = "a get must return the last put and all appends since, and all gets must agree on the order"
-ADDS_UP: Final = True
-DEEDS: Final = {
+IS_CUMULATIVE: Final = True
+OP_KINDS: Final = {
     "put": OpKind(chains.PUT, Encoding.PART),
     "append": OpKind(chains.APPEND, Encoding.PART),
     "get": OpKind(chains.GET, result=Encoding.TEXT),

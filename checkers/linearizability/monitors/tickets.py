@@ -16,7 +16,7 @@ from .ranks import Inversion, order_by_rank
 METHOD: Final = "the issued numbers"
 RULE: Final = "each number must be issued once and in order, and a read must return how many were issued"
 TAKE, LOOK = range(2)
-DEEDS: Final = {"take": OpKind(TAKE, Encoding.EMPTY, Encoding.NUMBER), "look": OpKind(LOOK, result=Encoding.NUMBER)}
+OP_KINDS: Final = {"take": OpKind(TAKE, Encoding.EMPTY, Encoding.NUMBER), "look": OpKind(LOOK, result=Encoding.NUMBER)}
 
 
 def decide(operations: Operations) -> Linearization | Core:

@@ -10,7 +10,7 @@ from typing import Final
 from .operations import Core, Encoding, Linearization, Operations, OpKind
 
 METHOD: Final = "the issued ids"
-DEEDS: Final = {"take": OpKind(0, result=Encoding.VALUE)}
+OP_KINDS: Final = {"take": OpKind(0, result=Encoding.VALUE)}
 
 
 def decide(operations: Operations) -> Linearization | Core:

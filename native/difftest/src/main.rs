@@ -7,6 +7,8 @@
 //! counterexample. Exits with 1 if there is a counterexample or a monitor leaves too many histories undecided, and with
 //! 2 if a property does not exist.
 
+#[path = "../../src/counting_sort.rs"]
+mod counting_sort;
 mod definition;
 mod histories;
 #[path = "../../src/linearizability/mod.rs"]
@@ -19,8 +21,6 @@ mod monitors;
 mod mutants;
 mod object;
 mod objects;
-#[path = "../../src/parted.rs"]
-mod parted;
 mod properties;
 mod rng;
 

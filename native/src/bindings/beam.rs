@@ -4,11 +4,11 @@ use numpy::{IntoPyArray, PyArray1, PyReadonlyArray2, PyUntypedArrayMethods};
 use pyo3::prelude::*;
 
 use super::check;
-use super::linearizability::{shard, Columns};
+use super::linearizability::{subhistory, Columns};
 use crate::beam::evictions::{self, CacheCall};
 use crate::beam::sums::{self, Postings};
 use crate::beam::BeamResult;
-use crate::linearizability::{in_parallel, Shard, Shifts};
+use crate::linearizability::{in_parallel, Shifts, Subhistory};
 
 /// The fields of `BeamResult`, as a tuple.
 type Output<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>);
@@ -28,17 +28,25 @@ pub fn sweep_cache<'py>(
     Ok(to_output(py, py.detach(|| evictions::search(&rows, room, steps_max, &mut interrupted))?))
 }
 
-/// Runs the beam search on all subhistories in parallel, for objects of `count` sums. See `Shifts` for `forms`.
+/// Runs the beam search on all subhistories in parallel, for objects of `count` sums. See `Shifts` for `signatures`.
 #[pyfunction]
 pub fn sweep_sums<'py>(
     py: Python<'py>,
-    shards: Vec<Columns<'py>>,
-    forms: Vec<Shifts>,
+    subhistories: Vec<Columns<'py>>,
+    signatures: Vec<Shifts>,
     count: usize,
 ) -> PyResult<Vec<Output<'py>>> {
-    let (shards, forms): (Vec<Shard>, _) = (shards.iter().map(shard).collect(), Postings::new(&forms, count));
-    let operations = shards.iter().map(|shard| shard.form.len()).sum();
-    let search = || in_parallel(&shards, operations, |shard, poll| sums::search(shard, &forms, poll), interrupted);
+    let (subhistories, signatures): (Vec<Subhistory>, _) =
+        (subhistories.iter().map(subhistory).collect(), Postings::new(&signatures, count));
+    let operations = subhistories.iter().map(|subhistory| subhistory.signature.len()).sum();
+    let search = || {
+        in_parallel(
+            &subhistories,
+            operations,
+            |subhistory, poll| sums::search(subhistory, &signatures, poll),
+            interrupted,
+        )
+    };
     Ok(py.detach(search)?.into_iter().map(|each| to_output(py, each)).collect())
 }
 

@@ -12,16 +12,16 @@ const BATCH: usize = 256;
 
 /// Returns the index in `added` of each element of each result, and the offsets that delimit the results.
 ///
-/// `added` and `answers` are indices into `values`. A result is a tuple, or None if it is empty. Returns None if an
+/// `added` and `results` are indices into `values`. A result is a tuple, or None if it is empty. Returns None if an
 /// element is not a 64-bit integer, was never added, was added twice, or occurs twice in one result.
 #[pyfunction]
 pub fn element_places<'py>(
     py: Python<'py>,
     values: &Bound<'py, PyTuple>,
     added: Integers<'py>,
-    answers: Integers<'py>,
+    results: Integers<'py>,
 ) -> PyResult<Option<Lists<'py, i64>>> {
-    elements(py, values, added.as_slice()?, answers.as_slice()?, i64::from)
+    elements(py, values, added.as_slice()?, results.as_slice()?, i64::from)
 }
 
 /// Works like `element_places`, but returns each element's index in `values`.
@@ -30,29 +30,29 @@ pub fn element_codes<'py>(
     py: Python<'py>,
     values: &Bound<'py, PyTuple>,
     added: Integers<'py>,
-    answers: Integers<'py>,
+    results: Integers<'py>,
 ) -> PyResult<Option<Lists<'py, i32>>> {
     let added = added.as_slice()?;
-    elements(py, values, added, answers.as_slice()?, |place| added[place as usize] as i32)
+    elements(py, values, added, results.as_slice()?, |place| added[place as usize] as i32)
 }
 
 fn elements<'py, Output: Element>(
     py: Python<'py>,
     values: &Bound<'py, PyTuple>,
     added: &[i64],
-    answers: &[i64],
+    results: &[i64],
     convert: impl Fn(u32) -> Output,
 ) -> PyResult<Option<Lists<'py, Output>>> {
-    check(are_below(values.len(), added) && are_below(values.len(), answers))?;
+    check(are_below(values.len(), added) && are_below(values.len(), results))?;
     let empty = PyTuple::empty(py);
     let value = |&number: &i64| values.get_borrowed_item(number as usize).expect("numbers are below the count");
     let tuple = |value: Borrowed<'_, 'py, PyAny>| match value.is_none() {
         true => Some(empty.clone()),
         false => Some(value.cast_exact::<PyTuple>().ok()?.to_owned()),
     };
-    let Some(answers) = answers.iter().map(value).map(tuple).collect::<Option<Vec<_>>>() else { return Ok(None) };
-    let answers = answers.iter().map(|answer| integers(answer.iter_borrowed()));
-    let found = places(integers(added.iter().map(value)), answers, convert);
+    let Some(results) = results.iter().map(value).map(tuple).collect::<Option<Vec<_>>>() else { return Ok(None) };
+    let results = results.iter().map(|result| integers(result.iter_borrowed()));
+    let found = places(integers(added.iter().map(value)), results, convert);
     Ok(found.map(|(places, starts)| (places.into_pyarray(py), starts.into_pyarray(py))))
 }
 

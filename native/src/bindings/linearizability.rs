@@ -8,7 +8,7 @@ use pyo3::prelude::*;
 
 use super::Integers;
 use crate::linearizability::{
-    search, search_all, Cells, Memo, OpKind, OpSignature, SearchResult, Shard, Shifts, Sums, Table,
+    search, search_all, Cells, Memo, OpKind, OpSignature, SearchResult, Shifts, Subhistory, Sums, Table,
 };
 
 /// A subhistory's signatures, invocations and completions, and its step limit.
@@ -18,39 +18,39 @@ type ResultTuple<'py> = (Option<Bound<'py, PyArray1<u32>>>, u64, Option<u32>, bo
 
 /// Searches each subhistory of a register or key-value map in parallel, without holding the GIL.
 ///
-/// `forms` are (kind, first operand, second operand, result, optional). The kind is 0 for read, 1 for write, 2 for
+/// `signatures` are (kind, first operand, second operand, result, optional). The kind is 0 for read, 1 for write, 2 for
 /// compare-and-set, 3 for append and 4 for an impossible operation. Values are codes: 0 is null, 1 is false and 2 is
 /// true. `cell` is (initial value, value read from an absent key). If the history has appends, `texts` holds the text
 /// of each string value.
 #[pyfunction]
 pub fn search_cells<'py>(
     py: Python<'py>,
-    shards: Vec<Columns<'py>>,
+    subhistories: Vec<Columns<'py>>,
     pure: Vec<bool>,
-    forms: Vec<(u8, u32, u32, u32, bool)>,
+    signatures: Vec<(u8, u32, u32, u32, bool)>,
     cell: (u32, u32),
     texts: Vec<Option<String>>,
 ) -> PyResult<Vec<ResultTuple<'py>>> {
-    let shards: Vec<Shard> = shards.iter().map(shard).collect();
-    let forms = forms.into_iter().map(signature).collect::<PyResult<Vec<_>>>()?;
-    let table = Arc::new(Table::new(forms, cell.1, texts));
+    let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
+    let signatures = signatures.into_iter().map(signature).collect::<PyResult<Vec<_>>>()?;
+    let table = Arc::new(Table::new(signatures, cell.1, texts));
     let interrupted = || Python::attach(|py| py.check_signals());
-    let found = py.detach(|| search_all(&shards, &pure, cell.0, || Cells::new(table.clone()), interrupted))?;
+    let found = py.detach(|| search_all(&subhistories, &pure, cell.0, || Cells::new(table.clone()), interrupted))?;
     Ok(found.into_iter().map(|each| to_python(py, each)).collect())
 }
 
-/// Searches each subhistory of an object made of `count` sums in parallel. See `Shifts` for `forms`.
+/// Searches each subhistory of an object made of `count` sums in parallel. See `Shifts` for `signatures`.
 #[pyfunction]
 pub fn search_sums<'py>(
     py: Python<'py>,
-    shards: Vec<Columns<'py>>,
+    subhistories: Vec<Columns<'py>>,
     pure: Vec<bool>,
-    forms: Vec<Shifts>,
+    signatures: Vec<Shifts>,
     count: usize,
 ) -> PyResult<Vec<ResultTuple<'py>>> {
-    let shards: Vec<Shard> = shards.iter().map(shard).collect();
+    let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
     let interrupted = || Python::attach(|py| py.check_signals());
-    let found = py.detach(|| search_all(&shards, &pure, 0, || Sums::new(&forms, count), interrupted))?;
+    let found = py.detach(|| search_all(&subhistories, &pure, 0, || Sums::new(&signatures, count), interrupted))?;
     Ok(found.into_iter().map(|each| to_python(py, each)).collect())
 }
 
@@ -59,23 +59,23 @@ pub fn search_sums<'py>(
 #[pyfunction]
 pub fn search_model<'py>(
     py: Python<'py>,
-    shards: Vec<Columns<'py>>,
+    subhistories: Vec<Columns<'py>>,
     pure: Vec<bool>,
     starts: Vec<u32>,
     step: Py<PyAny>,
 ) -> PyResult<Vec<ResultTuple<'py>>> {
-    let shards: Vec<Shard> = shards.iter().map(shard).collect();
+    let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
     let mut model =
         Memo::new(|state, signature| Python::attach(|py| step.call1(py, (state, signature))?.extract::<Vec<u32>>(py)));
     let mut interrupted = || Python::attach(|py| py.check_signals());
-    let mut found_in = |shard| search(shard, &pure, &mut model, &starts, &mut interrupted);
-    let found: PyResult<Vec<SearchResult>> = py.detach(|| shards.iter().map(&mut found_in).collect());
+    let mut found_in = |subhistory| search(subhistory, &pure, &mut model, &starts, &mut interrupted);
+    let found: PyResult<Vec<SearchResult>> = py.detach(|| subhistories.iter().map(&mut found_in).collect());
     Ok(found?.into_iter().map(|each| to_python(py, each)).collect())
 }
 
-pub fn shard((signature, began, ended, steps_max): &Columns) -> Shard {
+pub fn subhistory((signature, began, ended, steps_max): &Columns) -> Subhistory {
     let signature = signature.as_array().iter().map(|&code| code as u32).collect();
-    Shard { form: signature, began: began.as_array().to_vec(), ended: ended.as_array().to_vec(), steps_max: *steps_max }
+    Subhistory { signature, began: began.as_array().to_vec(), ended: ended.as_array().to_vec(), steps_max: *steps_max }
 }
 
 fn signature((kind, first, second, result, optional): (u8, u32, u32, u32, bool)) -> PyResult<OpSignature> {

@@ -24,19 +24,19 @@ pub fn decide_directly<'py>(
     py: Python<'py>,
     algorithm: &str,
     objects: (Narrow<'py>, usize),
-    deed: PyReadonlyArray1<'py, u8>,
-    told: EncodedColumns<'py>,
+    kind: PyReadonlyArray1<'py, u8>,
+    columns: EncodedColumns<'py>,
     spans: Spans<'py>,
     lists: (Narrow<'py>, Integers<'py>, usize, u32),
 ) -> PyResult<Vec<Option<MonitorResult<'py>>>> {
     let known = ALGORITHMS.iter().find(|(name, _)| *name == algorithm);
     let (_, algorithm) = known.ok_or_else(|| PyKeyError::new_err(algorithm.to_owned()))?;
-    let ((object, objects), (first, second, result)) = (&objects, &told);
+    let ((object, objects), (first, second, result)) = (&objects, &columns);
     let ((began, ended, failed), (elements, starts, values, size)) = (&spans, &lists);
     let (objects, values, size) = (*objects, *values, *size);
     let history = History {
         object: object.as_slice()?,
-        kind: deed.as_slice()?,
+        kind: kind.as_slice()?,
         first: first.as_slice()?,
         second: second.as_slice()?,
         result: result.as_slice()?,

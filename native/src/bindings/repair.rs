@@ -4,9 +4,9 @@ use numpy::{IntoPyArray, PyArray1, PyReadonlyArray2};
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
 
-use super::linearizability::{shard, Columns};
+use super::linearizability::{subhistory, Columns};
 use super::{check, table, Integers};
-use crate::linearizability::{in_parallel, Shard};
+use crate::linearizability::{in_parallel, Subhistory};
 use crate::repair::{repair, Facts, Joins, Kind};
 
 /// The fields of `RepairResult`, as a tuple.
@@ -20,12 +20,12 @@ type Output<'py> = (Bound<'py, PyArray1<u32>>, u64, Option<u32>, Vec<u32>);
 pub fn repair_orders<'py>(
     py: Python<'py>,
     kind: &str,
-    shards: Vec<Columns<'py>>,
+    subhistories: Vec<Columns<'py>>,
     facts: (PyReadonlyArray2<'py, i64>, Integers<'py>, Vec<bool>),
     joins: PyReadonlyArray2<'py, i64>,
     settings: (i64, usize, usize),
 ) -> PyResult<Vec<Output<'py>>> {
-    let shards: Vec<Shard> = shards.iter().map(shard).collect();
+    let subhistories: Vec<Subhistory> = subhistories.iter().map(subhistory).collect();
     let facts = Facts { all: table(&facts.0)?, starts: facts.1.as_slice()?, optional: &facts.2 };
     check(facts.starts.len() == facts.optional.len() + 1 && facts.starts.last() == Some(&(facts.all.len() as i64)))?;
     let (start, capacity, reach) = settings;
@@ -35,8 +35,9 @@ pub fn repair_orders<'py>(
         _ => return Err(PyKeyError::new_err(kind.to_owned())),
     };
     let interrupted = || Python::attach(|py| py.check_signals());
-    let operations = shards.iter().map(|shard| shard.form.len()).sum();
-    let found =
-        py.detach(|| in_parallel(&shards, operations, |shard, poll| repair(shard, &facts, &kind, poll), interrupted))?;
+    let operations = subhistories.iter().map(|subhistory| subhistory.signature.len()).sum();
+    let found = py.detach(|| {
+        in_parallel(&subhistories, operations, |subhistory, poll| repair(subhistory, &facts, &kind, poll), interrupted)
+    })?;
     Ok(found.into_iter().map(|each| (each.order.into_pyarray(py), each.steps, each.stuck, each.proof)).collect())
 }

@@ -1,6 +1,6 @@
 //! The search for a linearization.
 //!
-//! The reference implementation, `checkers/linearizability/search.py`, explains why each rule is sound. This version
+//! The reference implementation, `checkers/linearizability/search/algorithm.py`, explains why each rule is sound. This version
 //! visits the same configurations in the same order, with states and signatures encoded as small integers.
 
 mod agenda;
@@ -25,9 +25,9 @@ pub use sums::{Shifts, Sums};
 pub const NEVER: i64 = i64::MAX;
 
 /// A subhistory: the operations on one object, in invocation order.
-pub struct Shard {
+pub struct Subhistory {
     /// The code of each operation's signature. Operations with the same signature are interchangeable.
-    pub form: Vec<u32>,
+    pub signature: Vec<u32>,
     /// The position of each invocation in real-time order. Invocations and completions never share one.
     pub began: Vec<i64>,
     /// The position of each completion, or `NEVER` if pending.

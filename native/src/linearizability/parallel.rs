@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use super::{search, Model, SearchResult, Shard};
+use super::{search, Model, SearchResult, Subhistory};
 
 /// The minimum number of operations that justifies another thread.
 const OPERATIONS_PER_THREAD_MIN: usize = 20_000;
@@ -29,17 +29,17 @@ impl<M: Model<Error = Infallible>> Model for Stoppable<M> {
 
 /// Searches each subhistory from the state `start`, and returns the results in order.
 pub fn search_all<M: Model<Error = Infallible>, E>(
-    shards: &[Shard],
+    subhistories: &[Subhistory],
     pure: &[bool],
     start: u32,
     make_model: impl Fn() -> M + Sync,
     poll: impl FnMut() -> Result<(), E>,
 ) -> Result<Vec<SearchResult>, E> {
-    let operations = shards.iter().map(|shard| shard.form.len()).sum();
+    let operations = subhistories.iter().map(|subhistory| subhistory.signature.len()).sum();
     in_parallel(
-        shards,
+        subhistories,
         operations,
-        |shard, poll| search(shard, pure, &mut Stoppable(make_model()), &[start], poll),
+        |subhistory, poll| search(subhistory, pure, &mut Stoppable(make_model()), &[start], poll),
         poll,
     )
 }
@@ -48,12 +48,12 @@ pub fn search_all<M: Model<Error = Infallible>, E>(
 ///
 /// `poll` is called periodically on the calling thread. If it fails, all threads stop.
 pub fn in_parallel<S: Sync, T: Send, E>(
-    shards: &[S],
+    subhistories: &[S],
     operations: usize,
     decide: impl Fn(&S, &mut dyn FnMut() -> Result<(), Stopped>) -> Result<T, Stopped> + Sync,
     mut poll: impl FnMut() -> Result<(), E>,
 ) -> Result<Vec<T>, E> {
-    let threads = match shards.len().min(1 + operations / OPERATIONS_PER_THREAD_MIN) {
+    let threads = match subhistories.len().min(1 + operations / OPERATIONS_PER_THREAD_MIN) {
         0 | 1 => 1,
         wanted => wanted.min(thread::available_parallelism().map_or(1, usize::from)),
     };
@@ -62,8 +62,8 @@ pub fn in_parallel<S: Sync, T: Send, E>(
         let mut found = Vec::new();
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
-            let Some(shard) = shards.get(at) else { break };
-            match decide(shard, poll) {
+            let Some(subhistory) = subhistories.get(at) else { break };
+            match decide(subhistory, poll) {
                 Ok(each) => found.push((at, each)),
                 Err(Stopped) => break,
             }
@@ -104,7 +104,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::super::cells::{OpKind, OpSignature, Table, ANY, NULL};
-    use super::super::{Cells, SearchResult, Shard, NEVER};
+    use super::super::{Cells, SearchResult, Subhistory, NEVER};
     use super::*;
 
     const WRITE: u32 = 0;
@@ -120,25 +120,25 @@ mod tests {
         Arc::new(Table::new(signatures.map(|(kind, result)| signature(kind, result)).to_vec(), NULL, Vec::new()))
     }
 
-    fn shard(operations: &[(u32, i64, i64)], steps_max: u64) -> Shard {
-        Shard {
-            form: operations.iter().map(|each| each.0).collect(),
+    fn subhistory(operations: &[(u32, i64, i64)], steps_max: u64) -> Subhistory {
+        Subhistory {
+            signature: operations.iter().map(|each| each.0).collect(),
             began: operations.iter().map(|each| each.1).collect(),
             ended: operations.iter().map(|each| each.2).collect(),
             steps_max,
         }
     }
 
-    fn search(shards: &[Shard]) -> Vec<SearchResult> {
+    fn search(subhistories: &[Subhistory]) -> Vec<SearchResult> {
         let pure = [false, true, true, false];
-        let found = search_all(shards, &pure, NULL, || Cells::new(table()), || Ok::<(), Infallible>(()));
+        let found = search_all(subhistories, &pure, NULL, || Cells::new(table()), || Ok::<(), Infallible>(()));
         let Ok(found) = found;
         found
     }
 
     #[test]
     fn a_read_of_what_was_written_before_it_has_an_order() {
-        let found = search(&[shard(&[(WRITE, 0, 1), (READ, 2, 3)], 100)]);
+        let found = search(&[subhistory(&[(WRITE, 0, 1), (READ, 2, 3)], 100)]);
         assert_eq!(
             found,
             [SearchResult { order: Some(vec![0, 1]), steps: 3, stuck: None, decided: true, ends: vec![] }]
@@ -147,15 +147,15 @@ mod tests {
 
     #[test]
     fn a_stale_read_is_stuck_and_a_pending_write_may_explain_it() {
-        let stale = search(&[shard(&[(WRITE, 0, 1), (READ_NOTHING, 2, 3)], 100)]);
+        let stale = search(&[subhistory(&[(WRITE, 0, 1), (READ_NOTHING, 2, 3)], 100)]);
         assert_eq!((stale[0].stuck, stale[0].decided, &stale[0].ends), (Some(1), true, &vec![VALUE]));
-        let late = search(&[shard(&[(PENDING_WRITE, 0, NEVER), (READ_NOTHING, 2, 3), (READ, 4, 5)], 100)]);
+        let late = search(&[subhistory(&[(PENDING_WRITE, 0, NEVER), (READ_NOTHING, 2, 3), (READ, 4, 5)], 100)]);
         assert_eq!(late[0].order, Some(vec![1, 0, 2]));
     }
 
     #[test]
     fn the_step_limit_leaves_the_history_undecided() {
-        let found = search(&[shard(&[(WRITE, 0, 1), (READ, 2, 3)], 2)]);
+        let found = search(&[subhistory(&[(WRITE, 0, 1), (READ, 2, 3)], 2)]);
         assert_eq!((&found[0].order, found[0].steps, found[0].stuck, found[0].decided), (&None, 2, Some(1), false));
     }
 
@@ -163,7 +163,7 @@ mod tests {
     fn more_operations_may_be_open_than_a_word_has_bits() {
         for width in [64, 65, 256, 257, 1000] {
             let wide: Vec<_> = (0..width).map(|at| (if at % 2 == 0 { WRITE } else { READ }, at, width + at)).collect();
-            assert_eq!(search(&[shard(&wide, 100_000)])[0].order.as_ref().map(Vec::len), Some(width as usize));
+            assert_eq!(search(&[subhistory(&wide, 100_000)])[0].order.as_ref().map(Vec::len), Some(width as usize));
         }
     }
 
@@ -172,10 +172,10 @@ mod tests {
         let long = |read| {
             let operations: Vec<_> =
                 (0..5000).map(|at| (if at == 0 { WRITE } else { read }, 2 * at, 2 * at + 1)).collect();
-            shard(&operations, 1_000_000)
+            subhistory(&operations, 1_000_000)
         };
-        let shards: Vec<_> = (0..20).map(|at| long(if at % 3 == 0 { READ_NOTHING } else { READ })).collect();
-        let refuted: Vec<_> = search(&shards).iter().map(|found| found.order.is_none()).collect();
+        let subhistories: Vec<_> = (0..20).map(|at| long(if at % 3 == 0 { READ_NOTHING } else { READ })).collect();
+        let refuted: Vec<_> = search(&subhistories).iter().map(|found| found.order.is_none()).collect();
         assert_eq!(refuted, (0..20).map(|at| at % 3 == 0).collect::<Vec<_>>());
     }
 
@@ -183,8 +183,8 @@ mod tests {
     fn a_poll_that_fails_stops_everything() {
         let operations: Vec<_> =
             (0..50_000).map(|at| (if at == 0 { WRITE } else { READ }, 2 * at, 2 * at + 1)).collect();
-        let shards: Vec<_> = (0..4).map(|_| shard(&operations, 1_000_000)).collect();
+        let subhistories: Vec<_> = (0..4).map(|_| subhistory(&operations, 1_000_000)).collect();
         let pure = [false, true, true, false];
-        assert_eq!(search_all(&shards, &pure, NULL, || Cells::new(table()), || Err("enough")), Err("enough"));
+        assert_eq!(search_all(&subhistories, &pure, NULL, || Cells::new(table()), || Err("enough")), Err("enough"));
     }
 }

@@ -6,7 +6,7 @@ use super::replay::is_valid_order;
 use super::used::{Used, NONE_USED};
 use super::visited::Visited;
 use super::window::Window;
-use super::{Model, SearchResult, Shard};
+use super::{Model, SearchResult, Subhistory};
 
 /// The interval at which levels without a choice are recorded as visited.
 const REMEMBER_EVERY: usize = 16;
@@ -25,17 +25,17 @@ const NOTHING: u32 = u32::MAX;
 /// `pure` marks the signatures that never change the state. `poll` is called periodically, and stops the search if it
 /// fails.
 pub fn search<M: Model>(
-    shard: &Shard,
+    subhistory: &Subhistory,
     pure: &[bool],
     model: &mut M,
     starts: &[u32],
     poll: &mut dyn FnMut() -> Result<(), M::Error>,
 ) -> Result<SearchResult, M::Error> {
-    let window = Window::new(shard);
+    let window = Window::new(subhistory);
     match window.width {
-        0..=64 => Search::<[u64; 1], M>::new(window, pure, model, poll).run(shard, starts),
-        65..=256 => Search::<[u64; 4], M>::new(window, pure, model, poll).run(shard, starts),
-        _ => Search::<Box<[u64]>, M>::new(window, pure, model, poll).run(shard, starts),
+        0..=64 => Search::<[u64; 1], M>::new(window, pure, model, poll).run(subhistory, starts),
+        65..=256 => Search::<[u64; 4], M>::new(window, pure, model, poll).run(subhistory, starts),
+        _ => Search::<Box<[u64]>, M>::new(window, pure, model, poll).run(subhistory, starts),
     }
 }
 
@@ -123,12 +123,12 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         }
     }
 
-    fn run(mut self, shard: &Shard, starts: &[u32]) -> Result<SearchResult, M::Error> {
+    fn run(mut self, subhistory: &Subhistory, starts: &[u32]) -> Result<SearchResult, M::Error> {
         for &state in starts {
             let done = B::empty(self.window.width);
             let root =
                 Configuration { level: 0, done, used: NONE_USED, spent: 0, state, before: NOTHING, last: NOTHING };
-            if let Some(found) = self.walk(shard, root)? {
+            if let Some(found) = self.walk(subhistory, root)? {
                 return Ok(found);
             }
         }
@@ -136,7 +136,7 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     }
 
     /// Searches from `root`. Returns None if the search is exhausted without a linearization.
-    fn walk(&mut self, shard: &Shard, root: Configuration<B>) -> Result<Option<SearchResult>, M::Error> {
+    fn walk(&mut self, subhistory: &Subhistory, root: Configuration<B>) -> Result<Option<SearchResult>, M::Error> {
         let start = root.state;
         let mut waiting = Agenda::new();
         let (mut backtrack_depth, mut turn, mut until) = (BACKTRACK_DEPTHS[0], 0, self.steps + FIRST_TURN_STEPS);
@@ -144,13 +144,13 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         self.trail.clear();
         loop {
             if let Some(configuration) = next {
-                match self.advance(configuration, shard.steps_max)? {
+                match self.advance(configuration, subhistory.steps_max)? {
                     Advance::Choose(at) => {
                         let frame = Frame { spent: at.spent, at, candidate: 0, outcome: 0 };
                         waiting.add(frame.priority(backtrack_depth), frame);
                     }
                     Advance::SeenBefore => {}
-                    Advance::Finished(last) => return self.found(shard, start, last).map(Some),
+                    Advance::Finished(last) => return self.found(subhistory, start, last).map(Some),
                     Advance::OutOfSteps => return Ok(Some(self.not_found(false))),
                 }
             }
@@ -174,14 +174,14 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
         }
     }
 
-    fn found(&mut self, shard: &Shard, start: u32, mut last: u32) -> Result<SearchResult, M::Error> {
+    fn found(&mut self, subhistory: &Subhistory, start: u32, mut last: u32) -> Result<SearchResult, M::Error> {
         let mut steps = Vec::with_capacity(self.window.levels());
         while let Some(taken) = self.trail.get(last as usize) {
             steps.push((taken.operation, taken.state));
             last = taken.before;
         }
         steps.reverse();
-        let decided = is_valid_order(shard, self.model, start, &steps)?;
+        let decided = is_valid_order(subhistory, self.model, start, &steps)?;
         let order = Some(steps.into_iter().map(|(operation, _)| operation).collect());
         Ok(SearchResult { order, steps: self.steps, stuck: None, decided, ends: Vec::new() })
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Shard, NEVER};
+use super::{Subhistory, NEVER};
 
 /// The pending operations with one signature, oldest first.
 pub struct Pending {
@@ -30,26 +30,26 @@ pub struct Window {
 }
 
 impl Window {
-    pub fn new(shard: &Shard) -> Self {
+    pub fn new(subhistory: &Subhistory) -> Self {
         let mut operation: Vec<u32> =
-            (0..shard.form.len() as u32).filter(|&at| shard.ended[at as usize] != NEVER).collect();
-        operation.sort_unstable_by_key(|&at| shard.ended[at as usize]);
-        let until: Vec<i64> = operation.iter().map(|&at| shard.ended[at as usize]).collect();
+            (0..subhistory.signature.len() as u32).filter(|&at| subhistory.ended[at as usize] != NEVER).collect();
+        operation.sort_unstable_by_key(|&at| subhistory.ended[at as usize]);
+        let until: Vec<i64> = operation.iter().map(|&at| subhistory.ended[at as usize]).collect();
         let mut entering: Vec<u32> = (0..operation.len() as u32).collect();
-        entering.sort_unstable_by_key(|&rank| shard.began[operation[rank as usize] as usize]);
+        entering.sort_unstable_by_key(|&rank| subhistory.began[operation[rank as usize] as usize]);
         let mut window = Window {
-            signature: operation.iter().map(|&at| shard.form[at as usize]).collect(),
+            signature: operation.iter().map(|&at| subhistory.signature[at as usize]).collect(),
             slot: vec![0; operation.len()],
             until,
             width: 0,
-            pending: pending(shard),
+            pending: pending(subhistory),
             entering,
             entering_from: Vec::with_capacity(operation.len() + 1),
             level: 0,
             open: Vec::new(),
             operation,
         };
-        window.lay_out(shard);
+        window.lay_out(subhistory);
         if !window.operation.is_empty() {
             window.enter();
         }
@@ -57,13 +57,13 @@ impl Window {
     }
 
     /// Computes the level at which each operation enters, and assigns the slots.
-    fn lay_out(&mut self, shard: &Shard) {
+    fn lay_out(&mut self, subhistory: &Subhistory) {
         let mut free: Vec<u32> = Vec::new();
         let mut next = 0;
         for (level, &until) in self.until.iter().enumerate() {
             self.entering_from.push(next as u32);
             while let Some(&rank) = self.entering.get(next) {
-                if shard.began[self.operation[rank as usize] as usize] > until {
+                if subhistory.began[self.operation[rank as usize] as usize] > until {
                     break;
                 }
                 self.slot[rank as usize] = free.pop().unwrap_or_else(|| {
@@ -131,17 +131,17 @@ impl Window {
 }
 
 /// Groups the pending operations by signature, in descending order of each signature's first invocation.
-fn pending(shard: &Shard) -> Vec<Pending> {
+fn pending(subhistory: &Subhistory) -> Vec<Pending> {
     let mut found: Vec<Pending> = Vec::new();
     let mut numbers: BTreeMap<u32, usize> = BTreeMap::new();
-    for (at, &signature) in shard.form.iter().enumerate() {
-        if shard.ended[at] == NEVER {
+    for (at, &signature) in subhistory.signature.iter().enumerate() {
+        if subhistory.ended[at] == NEVER {
             let number = *numbers.entry(signature).or_insert_with(|| {
                 found.push(Pending { signature, operations: Vec::new(), began: Vec::new() });
                 found.len() - 1
             });
             found[number].operations.push(at as u32);
-            found[number].began.push(shard.began[at]);
+            found[number].began.push(subhistory.began[at]);
         }
     }
     found.reverse();

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use super::chains::{self, APPEND, GET, PUT};
 use super::lists::Lists;
 use super::{Decision, Operations, NEVER, UNKNOWN};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// The maximum number of operations that may add the same observed element.
 const DUPLICATES_MAX: usize = 8;
@@ -52,7 +52,7 @@ impl<'a> Matcher<'a> {
     fn of(operations: &'a Operations) -> Self {
         let adds = (0..operations.len()).filter(|&each| operations.kind[each] != GET);
         let count = adds.clone().map(|each| operations.first[each] as usize + 1).max().unwrap_or(0);
-        let adders = parted(adds.clone().map(|each| (operations.first[each] as usize, each as u32)), count);
+        let adders = counting_sort(adds.clone().map(|each| (operations.first[each] as usize, each as u32)), count);
         let mut put = vec![NEVER; operations.latest() as usize + 1];
         for each in adds.filter(|&each| operations.kind[each] == PUT && !operations.is_pending(each)) {
             put[operations.ended[each] as usize] = each as u32;

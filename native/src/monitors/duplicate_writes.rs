@@ -10,7 +10,7 @@
 use super::register_ops::{observed_value, written_value, CAS, SWAP, WRITE};
 use super::unique_writes::UniqueWrites;
 use super::{failed_cas, Decision, Operations, NEVER, NULL};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// The maximum number of matchings to try.
 const MATCHINGS_MAX: usize = 64;
@@ -80,7 +80,8 @@ impl<'a> Writers<'a> {
         let is_pending = |&(_, each): &(usize, u32)| operations.is_pending(each as usize);
         let completed = writes.clone().filter(|write| !is_pending(write));
         let values = named.max().unwrap_or(NULL) as usize + 1;
-        let (of, pending) = (parted(completed.clone(), values), parted(writes.filter(is_pending), values));
+        let (of, pending) =
+            (counting_sort(completed.clone(), values), counting_sort(writes.filter(is_pending), values));
         let mut ended: Vec<u32> = of.0.iter().map(|&each| operations.ended[each as usize]).collect();
         for mine in of.1.windows(2) {
             let mine = &mut ended[mine[0] as usize..mine[1] as usize];

@@ -9,7 +9,7 @@ use std::collections::HashSet;
 use super::arrangement::Arrangement;
 use super::register_ops::{observed_value, written_value, CAS, WRITE};
 use super::{Operations, NEVER, NULL};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// The maximum number of orders of the other operations to try.
 const ATTEMPTS_MAX: usize = 8;
@@ -78,7 +78,7 @@ fn insert_into(operations: &Operations, order: Vec<u32>) -> Result<Vec<u32>, Vec
     });
     let writes = writes.iter().map(|&(at, write)| (number(at, 1), write));
     let others = order.iter().enumerate().map(|(at, &each)| (number(at as u32, 3), each));
-    Ok(parted(failed.chain(writes).chain(others), 4 * order.len() + 3).0)
+    Ok(counting_sort(failed.chain(writes).chain(others), 4 * order.len() + 3).0)
 }
 
 /// Returns the pending writes outside `order` whose value no failed `CAS` expected, in invocation order.

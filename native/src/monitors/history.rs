@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::lists::Lists;
 use super::{Algorithm, Decision, Operations, NEVER, UNKNOWN};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// All operations of a history, including failed ones, as integer columns in invocation order.
 ///
@@ -51,7 +51,7 @@ pub enum Verdict {
 /// Returns a verdict for each object. The earliest refutation holds the history's first impossible event.
 pub fn decide(history: &History, objects: usize, algorithm: Algorithm) -> Vec<Verdict> {
     let rows = history.object.iter().enumerate().map(|(row, &object)| (object as usize, row as u32));
-    let (rows, starts) = parted(rows, objects);
+    let (rows, starts) = counting_sort(rows, objects);
     let mut codes = Codes::new(history);
     starts
         .windows(2)

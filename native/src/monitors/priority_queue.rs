@@ -40,7 +40,7 @@ fn order(contents: &Contents) -> Result<Vec<u32>, Conflict> {
 fn group_by_rank(contents: &Contents) -> (Vec<u32>, Vec<u32>) {
     let ranks = (0..).zip(&contents.elements).map(|(each, element)| (element.rank as usize, each));
     let count = ranks.clone().map(|(rank, _)| rank + 1).max().unwrap_or(0);
-    crate::parted::parted(ranks, count)
+    crate::counting_sort::counting_sort(ranks, count)
 }
 
 /// Returns for each observing operation the first moment in its window when no lower rank is certainly present.

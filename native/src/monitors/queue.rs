@@ -105,7 +105,7 @@ fn holders(contents: &Contents) -> Result<Vec<u32>, Conflict> {
 /// Returns the linearization in which the elements pass through the queue in the order of `row`.
 fn linearize(contents: &Contents, empty_takes: &EmptyTakes, row: &[u32]) -> Vec<u32> {
     let parts = row.iter().map(|&each| (empty_takes.part(contents.elements[each as usize].taken.first) as usize, each));
-    let (row, starts) = crate::parted::parted(parts, empty_takes.parts());
+    let (row, starts) = crate::counting_sort::counting_sort(parts, empty_takes.parts());
     let (mut back, mut front) = (0, 0); // the latest step at each end of the queue
     let (mut adds, mut observations) = (Vec::with_capacity(row.len()), Vec::with_capacity(row.len()));
     for (part, range) in (0..).zip(starts.windows(2)) {

@@ -10,7 +10,8 @@ pub struct Inversion(pub u32, pub u32);
 /// Each rank is below `count`, or NEVER for an operation that took no effect.
 pub fn order_by_rank(operations: &Operations, rank: &[u32], count: usize) -> Result<Vec<u32>, Inversion> {
     let ranked = || (0..operations.len()).filter(|&each| rank[each] != NEVER);
-    let (order, starts) = crate::parted::parted(ranked().map(|each| (rank[each] as usize, each as u32)), count);
+    let (order, starts) =
+        crate::counting_sort::counting_sort(ranked().map(|each| (rank[each] as usize, each as u32)), count);
     let mut latest: Option<u32> = None; // the last-invoked operation of any lower rank
     for group in starts.windows(2) {
         let group = &order[group[0] as usize..group[1] as usize];

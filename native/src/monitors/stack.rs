@@ -11,7 +11,7 @@
 use super::containers::contents::{ADD, TAKE};
 use super::containers::{self, empty_moments, Conflict, Contents, Discipline, Element, FreeMoments, NestedOrder, Pile};
 use super::{Decision, Object, Operations, NEVER, NULL};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 const STACK: Discipline = Discipline { order, deadlines, evidence };
 
@@ -129,7 +129,7 @@ fn next_observation(contents: &Contents, looks: bool) -> Vec<u32> {
         observations.map(|(_, window)| (element.added.last + 1, window))
     });
     let by_end = empty_takes.chain(observations).map(|(from, window)| (window.last as usize, (from, window.first)));
-    let (by_end, starts) = parted(by_end, never as usize);
+    let (by_end, starts) = counting_sort(by_end, never as usize);
     let (mut found, mut free) = (vec![never; never as usize], FreeMoments::new(never));
     for (last, range) in (0..).zip(starts.windows(2)) {
         for &(from, before) in &by_end[range[0] as usize..range[1] as usize] {

@@ -14,7 +14,7 @@ use super::arrangement::Arrangement;
 use super::register_ops::{observed_value, written_value, SWAP};
 use super::zones::{Timetable, Zone, ZoneConflict};
 use super::{failed_cas, Operations, NEVER, NULL};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// Operations that contradict each other.
 pub type Contradiction = Vec<u32>;
@@ -52,7 +52,7 @@ impl<'a> UniqueWrites<'a> {
         self.link()?;
         let (rank, starts) = self.chains()?;
         let place = |each: u32| self.place(each, &rank).map(|place| (place, each));
-        let (members, first) = parted((0..self.operations.len() as u32).filter_map(place), 2 * rank.len());
+        let (members, first) = counting_sort((0..self.operations.len() as u32).filter_map(place), 2 * rank.len());
         let bounds = starts.windows(2).map(|chain| first[2 * chain[0] as usize]..first[2 * chain[1] as usize]);
         let chains: Vec<Range<u32>> = bounds.filter(|chain| !chain.is_empty()).collect();
         let members_of = |chain: &Range<u32>| &members[chain.start as usize..chain.end as usize];

@@ -13,7 +13,7 @@
 //! Cost: O(zones + events).
 
 use super::NEVER;
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// The number of most recently invoked zones that `Timetable::fill` considers for a move.
 const MOVE_CANDIDATES_MAX: usize = 64;
@@ -74,14 +74,14 @@ impl Timetable {
 
     pub fn order(&self) -> Vec<u32> {
         let by_moment = (0..).zip(&self.moments).map(|(number, &moment)| (moment as usize, number));
-        parted(by_moment, self.forward.len()).0
+        counting_sort(by_moment, self.forward.len()).0
     }
 
     /// Tries to move one backward zone into each span, and returns whether any moved. A zone moves at most once.
     pub fn fill(&mut self, spans: &[(u32, u32)]) -> bool {
         let backward = (0..).zip(&self.zones).filter(|(_, zone)| !zone.is_forward());
         let by_beginning = backward.map(|(number, zone)| (zone.last_beginning as usize, number));
-        let (by_beginning, starts) = parted(by_beginning, self.forward.len());
+        let (by_beginning, starts) = counting_sort(by_beginning, self.forward.len());
         let mut has_moved = false;
         for &(began, ended) in spans {
             let begun = &by_beginning[..starts[ended as usize] as usize];

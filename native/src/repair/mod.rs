@@ -10,7 +10,7 @@ mod order;
 mod precedences;
 mod solver;
 
-use crate::linearizability::Shard;
+use crate::linearizability::Subhistory;
 pub use cells::Joins;
 use clause::Clause;
 use order::CandidateOrder;
@@ -73,24 +73,27 @@ trait Object {
 }
 
 /// Runs order repair on a subhistory.
-pub fn repair<E>(shard: &Shard, facts: &Facts, kind: &Kind, poll: Poll<E>) -> Result<RepairResult, E> {
-    let of = |&form: &u32| &facts.all[facts.starts[form as usize] as usize..facts.starts[form as usize + 1] as usize];
-    let optional: Vec<bool> = shard.form.iter().map(|&form| facts.optional[form as usize]).collect();
-    let facts: Vec<&[Fact]> = shard.form.iter().map(of).collect();
+pub fn repair<E>(subhistory: &Subhistory, facts: &Facts, kind: &Kind, poll: Poll<E>) -> Result<RepairResult, E> {
+    let of = |&signature: &u32| {
+        &facts.all[facts.starts[signature as usize] as usize..facts.starts[signature as usize + 1] as usize]
+    };
+    let optional: Vec<bool> =
+        subhistory.signature.iter().map(|&signature| facts.optional[signature as usize]).collect();
+    let facts: Vec<&[Fact]> = subhistory.signature.iter().map(of).collect();
     let place = |&at: &i64| u32::try_from(at).unwrap_or(NONE);
-    let mut spans: Vec<_> = shard.began.iter().map(place).zip(shard.ended.iter().map(place)).collect();
+    let mut spans: Vec<_> = subhistory.began.iter().map(place).zip(subhistory.ended.iter().map(place)).collect();
     match kind {
         Kind::Cells { start, capacity, joins } => {
             let cells = cells::Cells::new(&facts, &spans, *start, joins, poll)?;
             if *capacity == 0 {
-                return solve(cells, &spans, optional, shard.steps_max, poll);
+                return solve(cells, &spans, optional, subhistory.steps_max, poll);
             }
             let cache = cache::Cache::new(cells, &facts, &spans, *start, *capacity, poll)?;
-            solve(cache, &spans, optional, shard.steps_max, poll)
+            solve(cache, &spans, optional, subhistory.steps_max, poll)
         }
         Kind::Deque { capacity, reach } => {
             let deque = deque::Deque::new(&facts, &mut spans, *capacity, *reach, poll)?;
-            solve(deque, &spans, optional, shard.steps_max, poll)
+            solve(deque, &spans, optional, subhistory.steps_max, poll)
         }
     }
 }

@@ -127,7 +127,7 @@ def test_a_model_that_says_it_is_what_it_is_not_gives_no_verdict() -> None:
 
 
 def test_every_algorithm_says_how_it_decides() -> None:
-    assert all(algorithm.METHOD and algorithm.DEEDS for algorithm in ALGORITHMS.values())
+    assert all(algorithm.METHOD and algorithm.OP_KINDS for algorithm in ALGORITHMS.values())
 
 
 def test_whoever_seemed_to_write_what_was_read_and_failed_later_is_in_the_story() -> None:

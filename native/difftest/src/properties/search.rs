@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use super::Case;
 use crate::definition::{has_order, is_linearization, successors};
 use crate::histories::{describe, generate, SMALL};
-use crate::linearizability::{search, Model, Shard, NEVER};
+use crate::linearizability::{search, Model, Subhistory, NEVER};
 use crate::monitors::{history::Verdict, Operations};
 use crate::object::{call, Object};
 use crate::rng::Rng;
@@ -48,14 +48,14 @@ impl<O: Object<State = u32>> Case for Search<O> {
     fn verdicts(&self) -> Vec<Verdict> {
         let (operations, all) = (&self.operations, || 0..self.operations.len());
         let ended = |each| if operations.is_pending(each) { NEVER } else { operations.ended[each].into() };
-        let shard = Shard {
-            form: all().map(|each| self.signature_code(each)).collect(),
+        let subhistory = Subhistory {
+            signature: all().map(|each| self.signature_code(each)).collect(),
             began: all().map(|each| operations.began[each].into()).collect(),
             ended: all().map(ended).collect(),
             steps_max: u64::MAX,
         };
         let pure: Vec<bool> = all().map(|each| self.is_pure(each)).collect();
-        let Ok(found) = search(&shard, &pure, &mut &*self, &[self.object.start()], &mut || Ok(()));
+        let Ok(found) = search(&subhistory, &pure, &mut &*self, &[self.object.start()], &mut || Ok(()));
         vec![match (found.order, found.stuck) {
             (Some(order), _) if found.decided => Verdict::Order(order),
             (None, Some(event)) if found.decided => Verdict::Refuted { event, core: vec![] },

@@ -1,7 +1,7 @@
 //! An index of future operations.
 
 use super::NEVER;
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// Grouped time intervals, for finding the next invocation and the next completion in a group.
 pub struct Upcoming {
@@ -12,7 +12,7 @@ pub struct Upcoming {
 impl Upcoming {
     /// Builds the index. The intervals must be sorted by invocation time.
     pub fn new(spans: impl Iterator<Item = (usize, (u32, u32))> + Clone, groups: usize) -> Self {
-        let (mut spans, starts) = parted(spans, groups);
+        let (mut spans, starts) = counting_sort(spans, groups);
         for group in starts.windows(2) {
             for at in (group[0] as usize + 1..group[1] as usize).rev() {
                 spans[at - 1].1 = spans[at - 1].1.min(spans[at].1);

@@ -7,7 +7,7 @@ use rustc_hash::FxHashSet;
 use super::candidate::{SumsCandidate, START};
 use super::ledger::{Postings, SumsLedger};
 use crate::beam::backtracking::{jitter, Backtracking, BeamResult};
-use crate::linearizability::{Shard, NEVER};
+use crate::linearizability::{Subhistory, NEVER};
 use crate::repair::Poll;
 
 /// Cost of using a pending update.
@@ -56,13 +56,16 @@ struct Beam<'a> {
 }
 
 /// Searches for a linearization of a subhistory. The moves of the result are that linearization.
-pub fn search<E>(shard: &Shard, signatures: &Postings, poll: Poll<E>) -> Result<BeamResult, E> {
-    let ledger = SumsLedger::new(shard, signatures);
-    let choices =
-        (shard.form.len() as u64).pow(2).min(CHOICES_MIN).saturating_add((ledger.span as u64).saturating_pow(3));
-    let backtracking = Backtracking::new(shard.steps_max, choices);
+pub fn search<E>(subhistory: &Subhistory, signatures: &Postings, poll: Poll<E>) -> Result<BeamResult, E> {
+    let ledger = SumsLedger::new(subhistory, signatures);
+    let choices = (subhistory.signature.len() as u64)
+        .pow(2)
+        .min(CHOICES_MIN)
+        .saturating_add((ledger.span as u64).saturating_pow(3));
+    let backtracking = Backtracking::new(subhistory.steps_max, choices);
     let candidates = vec![SumsCandidate::first(&ledger, &mut vec![])];
-    Beam { ledger, depth: 0, candidates, trail: vec![], backtracking, blame: vec![0; shard.form.len()] }.run(poll)
+    Beam { ledger, depth: 0, candidates, trail: vec![], backtracking, blame: vec![0; subhistory.signature.len()] }
+        .run(poll)
 }
 
 impl Beam<'_> {

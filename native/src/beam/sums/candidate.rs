@@ -94,7 +94,7 @@ impl SumsCandidate {
             true
         };
         open.retain(|&each| stays(each));
-        let count = ledger.shard.form.len() as u32;
+        let count = ledger.subhistory.signature.len() as u32;
         while *begun < count && open.first().is_none_or(|&due| ledger.began(*begun) < ledger.ended(due)) {
             let (each, end) = (*begun, ledger.ended(*begun));
             *begun += 1;

@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::linearizability::{Shard, Shifts, NEVER};
+use crate::linearizability::{Shifts, Subhistory, NEVER};
 
 /// A bound that no sum reaches.
 const FAR: i64 = 1 << 56;
@@ -45,7 +45,7 @@ impl Postings {
 
 /// A subhistory of an object with `count` sums.
 pub struct SumsLedger<'a> {
-    pub shard: &'a Shard,
+    pub subhistory: &'a Subhistory,
     signatures: &'a Postings,
     pub count: usize,
     /// The average duration of a completed operation.
@@ -57,11 +57,11 @@ pub struct SumsLedger<'a> {
 }
 
 impl<'a> SumsLedger<'a> {
-    pub fn new(shard: &'a Shard, signatures: &'a Postings) -> Self {
+    pub fn new(subhistory: &'a Subhistory, signatures: &'a Postings) -> Self {
         let (count, unmoved) = (signatures.count, vec![false; signatures.count]);
-        let mut this = Self { shard, signatures, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
+        let mut this = Self { subhistory, signatures, count, span: 0, unit: 0, rises: unmoved.clone(), falls: unmoved };
         let (mut complete, mut updates) = (1, 1);
-        for each in 0..shard.form.len() as u32 {
+        for each in 0..subhistory.signature.len() as u32 {
             if this.ended(each) != NEVER {
                 (this.span, complete) = (this.span + this.ended(each) - this.began(each), complete + 1);
             }
@@ -76,20 +76,20 @@ impl<'a> SumsLedger<'a> {
     }
 
     pub fn began(&self, each: u32) -> i64 {
-        self.shard.began[each as usize]
+        self.subhistory.began[each as usize]
     }
 
     pub fn ended(&self, each: u32) -> i64 {
-        self.shard.ended[each as usize]
+        self.subhistory.ended[each as usize]
     }
 
     pub fn kind(&self, each: u32) -> Option<u32> {
-        self.signatures.kinds[self.shard.form[each as usize] as usize]
+        self.signatures.kinds[self.subhistory.signature[each as usize] as usize]
     }
 
     pub fn postings(&self, each: u32) -> &'a [Posting] {
-        let form = self.shard.form[each as usize] as usize;
-        &self.signatures.all[self.signatures.starts[form]..self.signatures.starts[form + 1]]
+        let signature = self.subhistory.signature[each as usize] as usize;
+        &self.signatures.all[self.signatures.starts[signature]..self.signatures.starts[signature + 1]]
     }
 
     /// Returns how far the sums must change in total before the operation is possible.

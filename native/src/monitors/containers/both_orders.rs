@@ -35,5 +35,6 @@ pub fn merge_orders(orders: [&[Window]; 2]) -> Result<Vec<u32>, [u32; 2]> {
 
 fn sorted(windows: &[Window], moment: fn(&Window) -> u32) -> Vec<u32> {
     let count = windows.iter().map(moment).max().map_or(0, |latest| latest as usize + 1);
-    crate::parted::parted((0..).zip(windows).map(|(each, window)| (moment(window) as usize, each)), count).0
+    crate::counting_sort::counting_sort((0..).zip(windows).map(|(each, window)| (moment(window) as usize, each)), count)
+        .0
 }

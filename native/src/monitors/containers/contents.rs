@@ -61,7 +61,7 @@ impl Contents {
                 }
             }
         }
-        let (looks, starts) = crate::parted::parted(looks.iter().copied(), elements.len());
+        let (looks, starts) = crate::counting_sort::counting_sort(looks.iter().copied(), elements.len());
         let mut this = Self { moments, elements, element_of, looks, starts, empty_takes, pending_takes };
         for element in 0..this.elements.len() {
             this.take(element, this.elements[element].taker, this.elements[element].taken);

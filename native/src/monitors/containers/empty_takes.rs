@@ -60,6 +60,6 @@ impl EmptyTakes {
     /// Returns all operations ordered by step. Within a step, adds come first and empty results last.
     pub fn order(&self, adds: &[(usize, u32)], observations: &[(usize, u32)]) -> Vec<u32> {
         let steps = self.before.len() + self.moments.len();
-        crate::parted::parted(adds.iter().chain(observations).chain(&self.steps).copied(), steps).0
+        crate::counting_sort::counting_sort(adds.iter().chain(observations).chain(&self.steps).copied(), steps).0
     }
 }

@@ -2,7 +2,7 @@
 
 use super::marks::Marks;
 use super::{Contents, Element};
-use crate::parted::parted;
+use crate::counting_sort::counting_sort;
 
 /// A partial linearization, as a moment and a position within that moment for each operation.
 pub struct NestedOrder {
@@ -47,7 +47,7 @@ impl NestedOrder {
 
     pub fn order(self) -> Vec<u32> {
         let placed = self.placed.iter().map(|&(moment, place, each)| (moment as usize, (place, each)));
-        let (mut order, starts) = parted(placed, self.ends.len());
+        let (mut order, starts) = counting_sort(placed, self.ends.len());
         starts.windows(2).for_each(|moment| order[moment[0] as usize..moment[1] as usize].sort_unstable());
         order.into_iter().map(|(_, each)| each).collect()
     }

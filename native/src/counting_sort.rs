@@ -2,7 +2,10 @@
 
 /// Sorts (key, item) pairs stably by key, for keys below `count`. Returns the items, and the `count + 1` offsets that
 /// delimit the groups. O(items + count).
-pub fn parted<T: Copy + Default>(items: impl Iterator<Item = (usize, T)> + Clone, count: usize) -> (Vec<T>, Vec<u32>) {
+pub fn counting_sort<T: Copy + Default>(
+    items: impl Iterator<Item = (usize, T)> + Clone,
+    count: usize,
+) -> (Vec<T>, Vec<u32>) {
     let mut starts = vec![0u32; count + 2]; // shifted right by one until the items are placed
     items.clone().for_each(|(key, _)| starts[key + 2] += 1);
     for at in 2..count + 2 {
