@@ -1,1 +1,1 @@
-"""Replicated data types: the laws of their merges, and what reads must return, given what they see."""
+"""Checkers for CRDTs: the algebraic laws of merge, and the result of each read given the updates visible to it."""

@@ -1,4 +1,4 @@
-"""Counters: the sum of the increments that a read saw, where some of them may not have taken effect."""
+"""The specification of CRDT counters: a read returns the sum of the visible increments."""
 
 from __future__ import annotations
 
@@ -11,44 +11,46 @@ from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads
 
 SUMS_MAX: Final = 10_000
-"""How many different sums of pending increments are told apart; beyond, only the interval is known."""
+"""The maximum number of subset sums of pending increments to enumerate. Above it, only their range is known."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class SumOfSeen(OfReads):
-    """Reads return the sum of the increments (decrements are negative) that they saw; each pending one counts or not.
+    """Counter specification: a read returns the sum of the visible increments. Decrements are negative increments.
 
-    The sums of pending increments are known exactly while there are at most `SUMS_MAX` different ones; beyond that a value
-    within their interval is undecided. O(n + pending times `SUMS_MAX`) for each read, whatever the size of the numbers.
+    Each pending increment may or may not count. If the pending increments have more than `SUMS_MAX` subset sums, a
+    value within their range is undecided.
+
+    Cost: O(n + pending * `SUMS_MAX`) per read, independent of the magnitude of the numbers.
     """
 
     increment: str = "add"
     name = "counter"
 
-    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
-        """What there is to say against a read."""
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+        """Check that the read returned a possible sum of the visible increments."""
         seen = execution.seen_by(read, self.increment)
-        strange = next((each for each in (*seen, read) if type(self._number(each)) is not int), None)
-        if strange is not None:
-            return f"not applicable: {strange} is about no integer"
+        non_integer = next((each for each in (*seen, read) if type(self._number(each)) is not int), None)
+        if non_integer is not None:
+            return f"not applicable: the value of {non_integer} is not an integer"
         settled = sum(self._number(each) for each in seen if not each.is_pending)
         pending = [self._number(each) for each in seen if each.is_pending]
         rest = self._number(read) - settled
         low, high = sum(min(0, each) for each in pending), sum(max(0, each) for each in pending)
         sums = sums_of(pending)
         if sums is None and low <= rest <= high:
-            return f"{read}: too many pending increments to tell whether some of them have this sum"
+            return f"{read}: too many pending increments to determine whether a subset has this sum"
         if low <= rest <= high and sums is not None and rest in sums:
             return None
         bounds = f"{settled + low}" if low == high else f"between {settled + low} and {settled + high}"
-        gap = ", and no choice of the pending ones gives the value" if low <= rest <= high else ""
+        gap = ", and no subset of the pending increments gives the returned value" if low <= rest <= high else ""
         return Anomaly(
             kind="wrong-sum",
             story=(
                 f"{read}",
-                f"The {len(seen) - len(pending)} increments that it saw add up to {settled}",
-                f"{len(pending)} more that it saw may count or not" if pending else "None that it saw is pending",
-                f"So it has to be {bounds}{gap}",
+                f"The {len(seen) - len(pending)} completed increments visible to it add up to {settled}",
+                f"{len(pending)} more are pending and may or may not count" if pending else "None is pending",
+                f"The result must be {bounds}{gap}",
             ),
         )
 
@@ -57,7 +59,7 @@ class SumOfSeen(OfReads):
 
 
 def sums_of(amounts: Sequence[int]) -> frozenset[int] | None:
-    """The sums of all choices from these numbers; None when there are more than `SUMS_MAX`."""
+    """Return all subset sums of `amounts`, or None if there are more than `SUMS_MAX`."""
     sums = {0}
     for amount in amounts:
         sums |= {each + amount for each in sums}

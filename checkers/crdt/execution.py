@@ -1,8 +1,8 @@
-"""Operations on a replicated object with what each of them saw: the visibility of an abstract execution (Burckhardt 2014, 3.2).
+"""Abstract executions: the operations on a replicated object and their visibility relation (Burckhardt 2014, 3.2).
 
-A specification of a replicated data type says what a read returns, given the updates that are visible to it and their
-timestamps (Burckhardt, Gotsman, Yang and Zawirski, Replicated Data Types: Specification, Verification, Optimality, 2014).
-So where visibility was recorded, each read is judged by itself, without a search.
+A replicated data type specification defines the result of a read from the updates visible to it and their timestamps
+(Burckhardt, Gotsman, Yang and Zawirski, "Replicated Data Types: Specification, Verification, Optimality", 2014).
+If visibility was recorded, each read can therefore be checked independently, without a search.
 """
 
 from __future__ import annotations
@@ -27,14 +27,15 @@ class LocalOperation:
     """One operation on a replicated object, at the replica that performed it.
 
     Attributes:
-        id: unique in its execution.
-        action, argument: what was asked for.
-        key: of which object, where the operations are those of a map; at which index, where they are those of a list.
-        result: what a read returned; MISSING for an update. An update of a list may have returned the list after it.
-        visible: the ids of the updates that it saw, itself not among them.
-        timestamp: of an update; larger ones come later where an order decides. None: it has none.
-        is_pending: whether nobody knows if the update took effect: it had no answer, or its replica crashed. Whoever saw
-            it may show it or not.
+        id: An identifier that is unique within the execution.
+        action: The name of the operation.
+        argument: The argument of the operation.
+        key: The key for a map operation, or the index for a list operation.
+        result: The result of a read, or `MISSING` for an update. A list update may return the updated list.
+        visible: The ids of the updates visible to this operation, excluding its own.
+        timestamp: The update's position in the arbitration order (larger is later), or None if it has none.
+        is_pending: Whether the update is indeterminate, because it timed out or its replica crashed. An operation to
+            which it is visible may or may not reflect it.
     """
 
     id: Hashable
@@ -47,26 +48,26 @@ class LocalOperation:
     key: Value = None
 
     def __post_init__(self) -> None:
-        """Take lists, dicts and sets, too: what is compared is a value."""
+        """Convert lists, dicts and sets to immutable values, so that they can be compared and hashed."""
         if not isinstance(self.visible, frozenset):
             object.__setattr__(self, "visible", frozenset(self.visible))
         for name in ("argument", "key", "timestamp", "result"):
-            told = getattr(self, name)
-            if isinstance(told, list | dict):
-                object.__setattr__(self, name, freeze(told))
+            value = getattr(self, name)
+            if isinstance(value, list | dict):
+                object.__setattr__(self, name, freeze(value))
 
     def __str__(self) -> str:
         argument = ", ".join(to_json(part) for part in (self.key, self.argument) if part is not None)
-        answer = "" if isinstance(self.result, Missing) else f" -> {to_json(self.result)}"
-        return f"{self.id}: {self.action}({argument}){answer}"
+        result = "" if isinstance(self.result, Missing) else f" -> {to_json(self.result)}"
+        return f"{self.id}: {self.action}({argument}){result}"
 
 
 @dataclass(frozen=True)
 class CrdtExecution:
-    """The operations of one object.
+    """The operations on one replicated object.
 
     Raises:
-        MalformedHistory: two have one id, one sees what there is not, or some see each other in a circle.
+        MalformedHistory: If an id is duplicated, `visible` has an unknown id, or the visibility relation has a cycle.
     """
 
     operations: tuple[LocalOperation, ...]
@@ -74,25 +75,25 @@ class CrdtExecution:
     def __post_init__(self) -> None:
         if len(self.by_id) < len(self.operations):
             raise MalformedHistory(
-                "two operations have one id", field="id", hint="Give each operation an id of its own"
+                "two operations have the same id", field="id", hint="Give each operation a unique id"
             )
         for each in self.operations:
             if not each.visible <= self.by_id.keys():
                 raise MalformedHistory(
-                    f"{each} sees what is no operation",
+                    f"{each} sees an unknown operation",
                     field="visible",
-                    hint="`visible` holds the ids of other operations of the same execution",
+                    hint="`visible` must hold the ids of other operations in the same execution",
                 )
-        circle = self._circle()
-        if circle is not None:
+        cyclic = self._find_cycle()
+        if cyclic is not None:
             raise MalformedHistory(
-                f"{circle} sees itself, or what sees it in turn",
+                f"{cyclic} is on or after a cycle in the visibility relation",
                 field="visible",
-                hint="`visible` holds what an operation had seen when it was made",
+                hint="`visible` must hold only the updates delivered before the operation was issued",
             )
 
-    def _circle(self) -> LocalOperation | None:
-        """An operation that stands on a circle, or sees one; O(size of all `visible`)."""
+    def _find_cycle(self) -> LocalOperation | None:
+        """Return an operation that is on a visibility cycle or sees one. Linear in the total size of `visible`."""
         seen_by: dict[Hashable, list[Hashable]] = {name: [] for name in self.by_id}
         for each in self.operations:
             for seen in each.visible:
@@ -102,19 +103,19 @@ class CrdtExecution:
 
     @cached_property
     def by_id(self) -> Mapping[Hashable, LocalOperation]:
-        """Every operation by its id."""
+        """The operations, indexed by id."""
         return {each.id: each for each in self.operations}
 
     def reads(self, action: str) -> Iterator[LocalOperation]:
-        """The operations that returned something, by their action."""
+        """Return the operations with this action that have a result."""
         return (each for each in self.operations if each.action == action and not isinstance(each.result, Missing))
 
     def seen_by(self, read: LocalOperation, *actions: str) -> list[LocalOperation]:
-        """The updates of these actions that an operation saw, in the order of the execution."""
+        """Return the updates with these actions that are visible to `read`, in execution order."""
         return [each for each in self.updates(*actions) if each.id in read.visible]
 
     def updates(self, *actions: str) -> tuple[LocalOperation, ...]:
-        """The updates of these actions, in the order of the execution."""
+        """Return the updates with these actions, in execution order."""
         if actions not in self._by_actions:
             self._by_actions[actions] = tuple(each for each in self.operations if each.action in actions)
         return self._by_actions[actions]
@@ -125,7 +126,7 @@ class CrdtExecution:
 
 
 def updates_of(trace: Trace) -> dict[Hashable, LocalOperation]:
-    """The updates that replicas noted as `updated`; what they saw is not filled in."""
+    """Return the updates in the trace's `updated` notes by id, with empty `visible` sets."""
     found: dict[Hashable, LocalOperation] = {}
     for note in trace.of_kind("updated"):
         name, action, key, argument, timestamp = note.facts
@@ -138,34 +139,37 @@ def updates_of(trace: Trace) -> dict[Hashable, LocalOperation]:
 def execution_of(
     trace: Trace, updates: Mapping[Hashable, LocalOperation], result: Callable[[Note], Value]
 ) -> CrdtExecution:
-    """What replicas noted, as an execution: `merged` gives visibility, and every `state` is a read. O(notes times updates).
+    """Build an execution from a trace: `merged` notes define visibility, and each `state` note becomes a read.
 
-    An update saw what its replica had taken in when it was noted as `updated`, or else when it was first noted as `merged`.
+    An update sees the updates that its replica had delivered at its `updated` note or, if it has none, at its first
+    `merged` note. Takes O(notes * updates) time.
 
     Args:
-        trace: has notes `merged` and `state`.
-        updates: the operation of each id; what it saw is filled in.
-        result: what a reader of such a state would be told.
+        trace: A trace with `merged` and `state` notes.
+        updates: The update for each id. Its `visible` set is replaced.
+        result: Returns the result of a read in the state that a `state` note describes.
 
     Raises:
-        MalformedHistory: an update is noted that is not among `updates`.
+        MalformedHistory: If a `merged` note names an update that is not in `updates`.
     """
-    taken: dict[str, dict[Hashable, None]] = {}
-    made: dict[Hashable, frozenset[Hashable]] = {}
+    delivered: dict[str, dict[Hashable, None]] = {}
+    visible_at_issue: dict[Hashable, frozenset[Hashable]] = {}
     operations: dict[Hashable, LocalOperation] = {}
     for at, note in enumerate(trace):
-        here = taken.setdefault(note.node, {})
+        here = delivered.setdefault(note.node, {})
         if note.kind in LIFECYCLE:
             here.clear()
         elif note.kind == "updated":
-            made[identity(note.fact("update"))] = frozenset(here)
+            visible_at_issue[identity(note.fact("update"))] = frozenset(here)
         elif note.kind == "merged":
             for update in merged_updates(note):
                 name = identity(update)
                 if name not in updates:
-                    raise MalformedHistory(f"{note.node} takes in {to_json(update)}, which is no known update")
-                told = updates[name]
-                operations.setdefault(name, replace(told, id=name, visible=made.get(name, frozenset(here))))
+                    raise MalformedHistory(f"{note.node} delivers the unknown update {to_json(update)}")
+                known = updates[name]
+                operations.setdefault(
+                    name, replace(known, id=name, visible=visible_at_issue.get(name, frozenset(here)))
+                )
                 here[name] = None
         elif note.kind == "state":
             name = f"{note.node} at {milliseconds(note.time)} (note {at})"

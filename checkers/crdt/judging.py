@@ -1,6 +1,6 @@
-"""What checkers of executions share: one read after the other, against what it saw, then the updates themselves.
+"""The base class of CRDT specifications: it checks each read against its visible updates, then the updates themselves.
 
-A pending update may count or not, for each read anew: it may take effect late, and a crash may take it back.
+Each read may independently include or omit a pending update, which can take effect late or be lost in a crash.
 """
 
 from __future__ import annotations
@@ -16,59 +16,59 @@ from .execution import CrdtExecution, LocalOperation
 
 @dataclass(frozen=True, kw_only=True)
 class OfReads:
-    """Decides whether every read returned what its specification says, and every update was allowed where it was made.
+    """Checks that every read returns what the specification requires, and that every update meets its precondition.
 
     Attributes:
-        read: the action of reads.
+        read: The action name of reads.
     """
 
     read: str = "read"
     name: ClassVar[str]
 
     def check(self, execution: CrdtExecution, /) -> Verdict:
-        """The verdict; the first refutation refutes, then the first doubt leaves it open."""
-        method = "each read against the updates that it saw"
-        about: dict[str, Any] = {"checker": self.name, "method": method, "operations": len(execution.operations)}
+        """Check the execution. Return the first refutation, else the first undecided result, else upheld."""
+        method = "each read checked against its visible updates"
+        details: dict[str, Any] = {"checker": self.name, "method": method, "operations": len(execution.operations)}
         reads = list(self.reads(execution))
         evidence = {"steps": len(execution.operations), "reads": len(reads)}
-        doubt = self.doubt(execution)
-        for finding in self._findings(execution, () if doubt else reads):
+        reason = self.inapplicable_reason(execution)
+        for finding in self._findings(execution, () if reason else reads):
             if isinstance(finding, Anomaly):
-                return Refuted(finding, evidence=evidence, **about)
-            doubt = doubt or finding or ""
-        if doubt or not reads:
-            return Undecided(doubt or "there is no read", is_vacuous=not reads, **about)
-        return Upheld(evidence=evidence, **about)
+                return Refuted(finding, evidence=evidence, **details)
+            reason = reason or finding or ""
+        if reason or not reads:
+            return Undecided(reason or "there is no read", is_vacuous=not reads, **details)
+        return Upheld(evidence=evidence, **details)
 
     def _findings(self, execution: CrdtExecution, reads: Iterable[LocalOperation]) -> Iterator[Objection]:
         for read in reads:
-            yield self.look(execution, read)
-        yield self.look_at_updates(execution)
+            yield self.check_read(execution, read)
+        yield self.check_updates(execution)
 
     def reads(self, execution: CrdtExecution) -> Iterable[LocalOperation]:
-        """The operations whose results are judged."""
+        """Return the operations whose results are checked."""
         return execution.reads(self.read)
 
-    def doubt(self, execution: CrdtExecution) -> str:  # noqa: ARG002  # most have none
-        """Why the specification does not apply; "" when it does."""
+    def inapplicable_reason(self, execution: CrdtExecution) -> str:  # noqa: ARG002  # used by subclasses
+        """Return why the specification does not apply to the execution, or "" if it does."""
         return ""
 
-    def look_at_updates(self, execution: CrdtExecution) -> Anomaly | None:  # noqa: ARG002  # most allow all of them
-        """What there is to say against the updates, whatever was read."""
+    def check_updates(self, execution: CrdtExecution) -> Anomaly | None:  # noqa: ARG002  # used by subclasses
+        """Return the anomaly of an update that violates its precondition, or None."""
         return None
 
-    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
-        """What there is to say against a read."""
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+        """Return the read's anomaly, the reason why it cannot be checked, or None if it is correct."""
         raise NotImplementedError
 
 
 def elements_of(read: LocalOperation) -> tuple[Value, ...] | None:
-    """What a read of a collection shows; nothing where it returned null. None: it returned no collection."""
+    """Return the elements that a read returned: () for null, and None if the result is not a collection."""
     if read.result is None:
         return ()
     return read.result if isinstance(read.result, tuple) else None
 
 
 def no_collection(read: LocalOperation) -> str:
-    """Why a read that returned no collection cannot be judged."""
-    return f"not applicable: {read} shows no array"
+    """Return the undecided reason for a read whose result is not a collection."""
+    return f"not applicable: {read} did not return an array"

@@ -1,10 +1,10 @@
-"""The laws of merges, tried on states that replicas were recorded in.
+"""Tests the join-semilattice laws of a merge function on recorded replica states.
 
-A law that fails on recorded states refutes; one that holds on all that were tried is upheld for these, and the evidence
-says how many of how many combinations that were. Where there are more than `tries_max`, they are sampled at equal steps,
-the same ones every time. What is found is shrunk: no part of it can be replaced by a smaller recorded state.
+A law that fails on recorded states is refuted. Otherwise it is upheld for the tested combinations, and the evidence
+gives their number. If there are more than `tries_max` combinations, they are sampled deterministically with a fixed
+stride. A counterexample is shrunk until none of its states can be replaced by a smaller recorded state.
 
-Merges are given copies, so that one that changes its arguments cannot hide what it does.
+The merge function receives copies, so that it cannot hide a violation by mutating its arguments.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ TRIES_MAX: Final = 10_000
 
 
 class _Law(NamedTuple):
-    """A law of so many states: two sides that have to be equal."""
+    """An equation over `arity` states. `sides` computes its left and right sides."""
 
     name: str
-    says: str
+    equation: str
     arity: int
     sides: Callable[..., tuple[Any, Any]]
 
@@ -42,10 +42,11 @@ def merge_is_a_join(
     tries_max: int = TRIES_MAX,
     copy: Callable[[S], S] = deepcopy,
 ) -> Verdict:
-    """Whether a merge is idempotent, commutative, associative and inflationary on these states.
+    """Check that `merge` is idempotent, commutative, associative and inflationary on `states`.
 
-    `a` is at most `b` when merging them gives `b`; inflationary means that a merge is at least either of its arguments.
-    At most `tries_max` combinations for each law, each of up to four merges. States that nobody can change need no `copy`.
+    Define `a <= b` as `merge(a, b) == b`. Inflationary means that a merge is at least as large as its arguments. Each
+    law is tested on at most `tries_max` combinations, with up to four merges each. For immutable states, `copy` can be
+    the identity function.
     """
 
     def join(one: S, other: S) -> S:
@@ -62,7 +63,7 @@ def merge_is_a_join(
             lambda a, b, c: (join(join(a, b), c), join(a, join(b, c))),
         ),
     )
-    return _try("merge-is-a-join", laws, states, equal, tries_max)
+    return _check_laws("merge-is-a-join", laws, states, equal, tries_max)
 
 
 def updates_inflate(
@@ -73,14 +74,14 @@ def updates_inflate(
     tries_max: int = TRIES_MAX,
     copy: Callable[[S], S] = deepcopy,
 ) -> Verdict:
-    """Whether every update takes a replica to a larger state: merging the state before into that after changes nothing.
+    """Check that every update is an inflation: merging the old state into the new one leaves it unchanged.
 
     Args:
-        changes: the state before an update and the one after it, as recorded.
-        merge: of the data type.
-        equal: when two states are the same.
-        tries_max: how many changes are tried.
-        copy: of a state, for the merge; states that nobody can change need none.
+        changes: Recorded (before, after) pairs of states.
+        merge: The data type's merge function.
+        equal: The equality test for states.
+        tries_max: The maximum number of changes to test.
+        copy: Copies a state before it is merged. For immutable states, it can be the identity function.
     """
 
     def sides(change: tuple[S, S]) -> tuple[S, S]:
@@ -88,34 +89,36 @@ def updates_inflate(
         return merge(copy(before), copy(after)), after
 
     law = _Law("inflationary update", "merge(before, after) = after", 1, sides)
-    return _try("updates-inflate", (law,), changes, equal, tries_max)
+    return _check_laws("updates-inflate", (law,), changes, equal, tries_max)
 
 
-def _try(checker: str, laws: Sequence[_Law], recorded: Sequence[Any], equal: Equal[Any], tries_max: int) -> Verdict:
-    """Try laws on recorded states: small ones first, so that what is found first is small, too."""
+def _check_laws(
+    checker: str, laws: Sequence[_Law], recorded: Sequence[Any], equal: Equal[Any], tries_max: int
+) -> Verdict:
+    """Test the laws on recorded states, smallest first, so that the first counterexample is small."""
     states, tried = sorted(recorded, key=lambda state: len(repr(state))), {}
     for law in laws:
         count = 0
-        for chosen in _chosen(len(states), law.arity, tries_max):
+        for chosen in _combinations(len(states), law.arity, tries_max):
             count += 1
             if not _holds(law, states, chosen, equal):
-                broken = _broken(law, [states[place] for place in _shrink(law, states, chosen, equal)])
-                return Refuted(broken, checker=checker, method="tried on recorded states")
+                broken = _explain_violation(law, [states[place] for place in _shrink(law, states, chosen, equal)])
+                return Refuted(broken, checker=checker, method="tested on recorded states")
         tried[law.name] = f"{count} of {len(states) ** law.arity}"
     if not states:
-        return Undecided("there are no recorded states to try it on", is_vacuous=True, checker=checker)
-    return Upheld(checker=checker, method="tried on recorded states", evidence={"tried": tried})
+        return Undecided("there are no recorded states to test", is_vacuous=True, checker=checker)
+    return Upheld(checker=checker, method="tested on recorded states", evidence={"tried": tried})
 
 
-def _chosen(many: int, arity: int, tries_max: int) -> Iterator[tuple[int, ...]]:
-    """Places in so many states: all combinations, or, when they are too many, some at equal steps through all of them."""
-    total = many**arity
+def _combinations(count: int, arity: int, tries_max: int) -> Iterator[tuple[int, ...]]:
+    """Yield tuples of indices below `count`: all of them, or `tries_max` sampled with a fixed stride."""
+    total = count**arity
     if total <= tries_max:
-        yield from product(range(many), repeat=arity)
+        yield from product(range(count), repeat=arity)
         return
     step = next(each for each in range(max(1, total * 618 // 1000), total + 2) if gcd(each, total) == 1)
     for number in range(tries_max):
-        yield tuple(number * step % total // many**digit % many for digit in reversed(range(arity)))
+        yield tuple(number * step % total // count**digit % count for digit in reversed(range(arity)))
 
 
 def _holds(law: _Law, states: Sequence[Any], chosen: tuple[int, ...], equal: Equal[Any]) -> bool:
@@ -123,7 +126,7 @@ def _holds(law: _Law, states: Sequence[Any], chosen: tuple[int, ...], equal: Equ
 
 
 def _shrink(law: _Law, states: Sequence[Any], chosen: tuple[int, ...], equal: Equal[Any]) -> tuple[int, ...]:
-    """Replace parts by smaller ones as long as the law still fails."""
+    """Replace states of the counterexample by smaller ones while the law still fails."""
     at = 0
     while at < len(chosen):
         for place in range(chosen[at]):
@@ -135,27 +138,29 @@ def _shrink(law: _Law, states: Sequence[Any], chosen: tuple[int, ...], equal: Eq
     return chosen
 
 
-def _broken(law: _Law, parts: Sequence[Any]) -> Anomaly:
+def _explain_violation(law: _Law, parts: Sequence[Any]) -> Anomaly:
     left, right = law.sides(*parts)
-    told = [f"{name} = {_told(part)}" for name, part in zip("abc", parts, strict=False)]
+    bindings = [f"{name} = {_format_state(part)}" for name, part in zip("abc", parts, strict=False)]
     return Anomaly(
         kind=f"not-{law.name.replace(' ', '-')}",
         story=(
-            f"{law.name}: {law.says}",
-            *told,
-            f"On the left comes {_told(left)}",
-            f"On the right comes {_told(right)}",
+            f"{law.name}: {law.equation}",
+            *bindings,
+            f"The left side is {_format_state(left)}",
+            f"The right side is {_format_state(right)}",
         ),
     )
 
 
-def _told(state: Any) -> str:
-    """A state as stories quote it: its repr, but for sets, whose repr differs from one process to the next."""
+def _format_state(state: Any) -> str:
+    """Return the repr of a state, with sets sorted because their order varies between processes."""
     match state:
         case set() | frozenset():
-            return "{" + ", ".join(sorted(map(_told, state))) + "}"
+            return "{" + ", ".join(sorted(map(_format_state, state))) + "}"
         case dict():
-            return "{" + ", ".join(f"{_told(key)}: {_told(value)}" for key, value in state.items()) + "}"
+            return (
+                "{" + ", ".join(f"{_format_state(key)}: {_format_state(value)}" for key, value in state.items()) + "}"
+            )
         case tuple() if type(state) is tuple:
-            return "(" + ", ".join(map(_told, state)) + ")"
+            return "(" + ", ".join(map(_format_state, state)) + ")"
     return repr(state)

@@ -1,9 +1,10 @@
-"""Lists that many people edit: the strong list specification.
+"""The strong list specification for collaboratively edited lists.
 
-Attiya et al., Specification and Complexity of Collaborative Text Editing, 2016, section 3. What an operation returns holds
-the elements inserted among what it saw, but for those deleted among it (clause 1a); all lists together fit into one order of
-all elements, deleted ones included (1b); and an insertion at an index returns a list with its element there, or at the end
-where the list is shorter (1c).
+Source: Attiya et al., "Specification and Complexity of Collaborative Text Editing" (2016), section 3.
+
+- 1a: A returned list contains exactly the elements whose insertion is visible and whose deletion is not.
+- 1b: All returned lists are consistent with one total order of all elements, including deleted ones.
+- 1c: An insertion at an index returns a list with its element at that index, or last if the list is shorter.
 """
 
 from __future__ import annotations
@@ -22,28 +23,33 @@ from .judging import OfReads, elements_of, no_collection
 from .places import Before, GaveUp, Place, fewest, order_of
 
 Edges: TypeAlias = dict[Hashable, dict[Hashable, LocalOperation]]
-"""From an element to those that stand right after it in a read, with the first such read."""
+"""Maps an element to its immediate successors in reads, each with the first read that shows the pair."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class StrongList(OfReads):
-    """Every element is inserted once, and has a value of its own. O(updates for each read + size of all reads).
+    """Checks the strong list specification.
 
-    An update may have a list as its result: the one after it, as its replica returned it. Otherwise the list after an
-    insertion is that of a read that saw it, what it had seen, and no more. Where there is none, either, an order of all
-    elements is looked for in which the insertion is in its place, and the verdict is undecided when that takes too long.
+    The list after an insertion is the insertion's own result, if it has one. Otherwise it is the result of a read that
+    sees exactly the insertion and the updates visible to it. If there is no such read, the checker searches for an
+    element order that satisfies the insertion's index, and is undecided if the search reaches its limit.
+
+    Precondition: each element is inserted only once.
+
+    Cost: O(updates) per read plus the total size of all reads, not counting the search.
 
     Attributes:
-        insert, delete: the actions. Their argument is the element; the key of an insertion is the index where it goes, from
-            0 on, and any other key says nothing.
+        insert: The action name of insertions. The argument is the element, and the key is its zero-based index. A key
+            that is not a non-negative integer leaves the position unconstrained.
+        delete: The action name of deletions. The argument is the element.
     """
 
     insert: str = "insert"
     delete: str = "delete"
     name = "strong-list"
 
-    def doubt(self, execution: CrdtExecution) -> str:
-        """Elements have to be told apart."""
+    def inapplicable_reason(self, execution: CrdtExecution) -> str:
+        """Return a reason if two insertions have the same element."""
         inserted: dict[Hashable, LocalOperation] = {}
         for each in execution.updates(self.insert):
             other = inserted.setdefault(identity(each.argument), each)
@@ -52,40 +58,40 @@ class StrongList(OfReads):
         return ""
 
     def reads(self, execution: CrdtExecution) -> Iterator[LocalOperation]:
-        """All operations that returned a list. An update saw itself, too."""
+        """Yield all operations that returned a list. An update is visible to itself."""
         yield from execution.reads(self.read)
         for update in execution.updates(self.insert, self.delete):
             if isinstance(update.result, tuple):
                 yield replace(update, visible=update.visible | {update.id})
 
     def check(self, execution: CrdtExecution, /) -> Verdict:
-        """The verdict: what each list shows, whether it has what was inserted in its place, and whether one order suits all."""
+        """Check the contents of each list, the position of each insertion, and that one element order fits all lists."""
         verdict = super().check(execution)
         if isinstance(verdict, Refuted | Undecided):
             return verdict
         lists = list(self.reads(execution))
         edges = _edges(lists)
-        placed = list(self._placed(execution, lists))
-        found = next(filter(None, map(_misplaced, placed)), None) or _cyclic(edges)
+        placed = list(self._indexed_insertions(execution, lists))
+        found = next(filter(None, map(_check_position, placed)), None) or _check_acyclic(edges)
         order: Sequence[Hashable] | None = None
         if found is None:
-            places = list(self._places(execution, placed, shown=edges))
+            places = list(self._position_constraints(execution, placed, shown=edges))
             before = [Before(one, other, read) for one, others in edges.items() for other, read in others.items()]
             try:
                 order = order_of([*before, *places]) if places else tuple(topological(edges)[0])
             except GaveUp:
                 return Undecided(
-                    "there are too many orders of the elements to try whether one suits all insertions",
+                    "the search for an element order that satisfies all insertions reached its limit",
                     **finding_of(verdict),
                 )
             if order is None:
-                found = _contradiction(fewest([*before, *places]), execution)
+                found = _explain_conflict(fewest([*before, *places]), execution)
         if found is not None:
             return Refuted(found, **finding_of(verdict))
         return replace(verdict, witness=order)
 
-    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
-        """What there is to say against the elements of a list."""
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+        """Check that the list contains exactly the visible, undeleted elements."""
         result = elements_of(read)
         if result is None:
             return no_collection(read)
@@ -94,12 +100,12 @@ class StrongList(OfReads):
         for value in result:
             element = identity(value)
             if element in shown:
-                return _wrong("repeated-element", read, f"It shows {to_json(value)} twice")
+                return _anomaly("repeated-element", read, f"It returns {to_json(value)} twice")
             shown[element] = value
             if element not in inserted:
-                return _wrong("extra-element", read, f"It shows {to_json(value)}, and saw no insertion of it")
+                return _anomaly("extra-element", read, f"It returns {to_json(value)}, but saw no insertion of it")
             if element in deleted and not deleted[element].is_pending:
-                return _wrong("extra-element", read, f"It shows {to_json(value)}, and saw {deleted[element]}")
+                return _anomaly("extra-element", read, f"It returns {to_json(value)}, but saw {deleted[element]}")
         due = (
             inserted[each]
             for each in inserted
@@ -108,28 +114,31 @@ class StrongList(OfReads):
         missing = next(due, None)
         if missing is None:
             return None
-        told = f"It saw {missing}"
-        return _wrong("missing-element", read, told, "It saw no deletion of that, and does not show it")
+        return _anomaly(
+            "missing-element", read, f"It saw {missing}", "It saw no deletion of that element, but omits it"
+        )
 
     def _changes(
         self, execution: CrdtExecution, read: LocalOperation
     ) -> tuple[Mapping[Hashable, LocalOperation], Mapping[Hashable, LocalOperation]]:
-        """By element, the insertions and deletions that an operation saw; of several deletions one that is not pending."""
+        """Return the visible insertions and deletions by element, preferring a deletion that is not pending."""
         inserted = {identity(each.argument): each for each in execution.seen_by(read, self.insert)}
         deletions = sorted(execution.seen_by(read, self.delete), key=lambda each: not each.is_pending)
         return inserted, {identity(each.argument): each for each in deletions}
 
-    def _placed(self, execution: CrdtExecution, lists: Sequence[LocalOperation]) -> Iterator[_Placed]:
-        """The insertions that say where they went."""
-        by_what_they_saw = {each.visible: each for each in reversed(lists)}
+    def _indexed_insertions(
+        self, execution: CrdtExecution, lists: Sequence[LocalOperation]
+    ) -> Iterator[_IndexedInsertion]:
+        """Yield the insertions that specify an index."""
+        by_visible = {each.visible: each for each in reversed(lists)}
         for insertion in execution.updates(self.insert):
             if type(insertion.key) is int and insertion.key >= 0:
-                yield _Placed(insertion, insertion.key, _after(insertion, by_what_they_saw, execution))
+                yield _IndexedInsertion(insertion, insertion.key, _list_after(insertion, by_visible, execution))
 
-    def _places(
-        self, execution: CrdtExecution, placed: Sequence[_Placed], *, shown: Container[Hashable]
+    def _position_constraints(
+        self, execution: CrdtExecution, placed: Sequence[_IndexedInsertion], *, shown: Container[Hashable]
     ) -> Iterator[Place]:
-        """Where insertions went of which nobody saw the list; not those that may never have taken effect."""
+        """Yield a constraint for each insertion whose resulting list was not observed, unless it may have had no effect."""
         for insertion, index, after in placed:
             element = identity(insertion.argument)
             if after is None and (element in shown or not insertion.is_pending):
@@ -140,39 +149,39 @@ class StrongList(OfReads):
                 yield Place(element, others, perhaps, index, insertion)
 
 
-class _Placed(NamedTuple):
-    """An insertion, the index where it put its element, and what returned the list as it was right after it, if anything did."""
+class _IndexedInsertion(NamedTuple):
+    """An insertion, its index, and the operation that returned the list right after it (None if there is none)."""
 
     insertion: LocalOperation
     at: int
     after: LocalOperation | None
 
 
-def _after(
+def _list_after(
     insertion: LocalOperation, lists: Mapping[frozenset[Hashable], LocalOperation], execution: CrdtExecution
 ) -> LocalOperation | None:
-    """The insertion itself, or a read that saw the same."""
+    """Return the insertion if it returned a list, else a read that sees exactly it and its visible updates."""
     if isinstance(insertion.result, tuple):
         return insertion
     if insertion.is_pending or any(execution.by_id[name].is_pending for name in insertion.visible):
-        return None  # the read may show something else
+        return None  # a read may treat the pending updates differently
     return lists.get(insertion.visible | {insertion.id})
 
 
-def _misplaced(placed: _Placed) -> Anomaly | None:
-    """What there is to say against an insertion after which its element stands elsewhere."""
+def _check_position(placed: _IndexedInsertion) -> Anomaly | None:
+    """Return an anomaly if the list after the insertion has its element at the wrong index."""
     insertion, index, after = placed
     elements = [identity(value) for value in (elements_of(after) if after else None) or ()]
     element = identity(insertion.argument)
     if after is None or element not in elements or elements.index(element) == min(index, len(elements) - 1):
         return None
     where = f"at {index}" if index < len(elements) else "at the end"
-    told = f"So {to_json(insertion.argument)} has to stand {where}, and it stands at {elements.index(element)}"
-    seen = () if after.id == insertion.id else (f"{after} saw that, and all that it had seen, and no more",)
-    return _wrong("misplaced-element", insertion, *seen, told)
+    conclusion = f"So {to_json(insertion.argument)} must be {where}, but it is at {elements.index(element)}"
+    seen = () if after.id == insertion.id else (f"{after} saw exactly this insertion and the updates visible to it",)
+    return _anomaly("misplaced-element", insertion, *seen, conclusion)
 
 
-def _wrong(kind: str, read: LocalOperation, *lines: str) -> Anomaly:
+def _anomaly(kind: str, read: LocalOperation, *lines: str) -> Anomaly:
     return Anomaly(kind=kind, story=(f"{read}", *lines))
 
 
@@ -188,27 +197,27 @@ def _edges(lists: Sequence[LocalOperation]) -> Edges:
 
 
 def _shortest_cycle(edges: Edges) -> list[Hashable]:
-    """A shortest cycle through the first element that stands on one; empty when there is none."""
+    """Return a shortest cycle through the first element that is on a cycle, or [] if there is none."""
     _, cyclic = topological(edges)
     for start in cyclic:
-        came: dict[Hashable, Hashable] = {}
+        parent: dict[Hashable, Hashable] = {}
         queue = deque([start])
-        while queue and start not in came:
+        while queue and start not in parent:
             element = queue.popleft()
             for other in edges[element]:
-                if other not in came:
-                    came[other] = element
+                if other not in parent:
+                    parent[other] = element
                     queue.append(other)
-        if start in came:
+        if start in parent:
             cycle = [start]
-            while came[cycle[-1]] != start:
-                cycle.append(came[cycle[-1]])
+            while parent[cycle[-1]] != start:
+                cycle.append(parent[cycle[-1]])
             return [start, *reversed(cycle[1:])]
     return []
 
 
-def _cyclic(edges: Edges) -> Anomaly | None:
-    """Elements that cannot be put in order, whatever was inserted where."""
+def _check_acyclic(edges: Edges) -> Anomaly | None:
+    """Return an anomaly if the reads order the elements cyclically."""
     cycle = _shortest_cycle(edges)
     if not cycle:
         return None
@@ -216,36 +225,38 @@ def _cyclic(edges: Edges) -> Anomaly | None:
     for one, other in zip(cycle, [*cycle[1:], cycle[0]], strict=True):
         read = edges[one][other]
         first, second = (_value(element, read) for element in (one, other))
-        steps.append(Edge(one, other, "before", f"{first} stands before {second} in {read}"))
+        steps.append(Edge(one, other, "before", f"{first} precedes {second} in {read}"))
     lines = [step.reason[0].upper() + step.reason[1:] for step in steps]
-    return Anomaly("cyclic-order", (*lines, "No order of the elements suits these reads"), edges=tuple(steps))
+    return Anomaly(
+        "cyclic-order", (*lines, "No total order of the elements is consistent with these reads"), edges=tuple(steps)
+    )
 
 
-def _contradiction(facts: Sequence[Before | Place], execution: CrdtExecution) -> Anomaly:
-    """What reads show and where insertions went, where these do not go together."""
+def _explain_conflict(facts: Sequence[Before | Place], execution: CrdtExecution) -> Anomaly:
+    """Explain a set of order and position constraints that cannot all be satisfied."""
     values = {identity(each.argument): to_json(each.argument) for each in execution.operations}
     lines = []
     for fact in facts:
         if isinstance(fact, Before):
-            lines.append(f"{values[fact.one]} stands before {values[fact.other]} in {fact.read}")
+            lines.append(f"{values[fact.one]} precedes {values[fact.other]} in {fact.read}")
         else:
-            lines.append(_told(fact, values))
+            lines.append(_describe_position(fact, values))
     return Anomaly(
-        kind="misplaced-element", story=(*lines, "No order of the elements has every insertion in its place")
+        kind="misplaced-element", story=(*lines, "No order of the elements puts every insertion at its index")
     )
 
 
-def _told(place: Place, values: Mapping[Hashable, str]) -> str:
-    """Where an insertion went, as something that an order must have."""
+def _describe_position(place: Place, values: Mapping[Hashable, str]) -> str:
+    """Describe an insertion's position as a constraint on the element order."""
     others = ", ".join(values[each] for each in place.others) or "nothing"
-    perhaps = f" (and perhaps {', '.join(values[each] for each in place.perhaps)})" if place.perhaps else ""
+    perhaps = f" (and possibly {', '.join(values[each] for each in place.perhaps)})" if place.perhaps else ""
     size = len(place.others) + len(place.perhaps)
     count = "all" if place.at >= size else str(place.at or "none")
-    went = f"{place.insertion} went into a list of {others}{perhaps}"
-    return f"{went}: {count} of them before {values[place.element]}" if size else went
+    description = f"{place.insertion} inserted into a list of {others}{perhaps}"
+    return f"{description}: {count} of them must precede {values[place.element]}" if size else description
 
 
 def _value(element: Hashable, read: LocalOperation) -> str:
-    """An element as a read showed it."""
+    """Format an element as the read returned it."""
     shown = read.result if isinstance(read.result, tuple) else ()
     return next(to_json(value) for value in shown if identity(value) == element)

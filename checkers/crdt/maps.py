@@ -1,4 +1,4 @@
-"""Maps of replicated objects: each key is an object of its own."""
+"""The specification of CRDT maps, in which each key holds an independent replicated object."""
 
 from __future__ import annotations
 
@@ -13,25 +13,25 @@ from .judging import OfReads
 
 @dataclass(frozen=True, kw_only=True)
 class EachKey:
-    """Reads return a map; what they return for a key (null where it is missing) is what `of` says about its updates.
+    """Map specification: the value of each key in a read (null if absent) satisfies `of` for that key's updates.
 
     Attributes:
-        of: the specification of one object; a remove is among its actions.
+        of: The specification of one key's object. It must support a remove action.
     """
 
     of: OfReads
 
     @property
     def name(self) -> str:
-        """Of a map of such objects."""
+        """The checker id, derived from that of `of`."""
         return f"map-of-{self.of.name}"
 
     def check(self, execution: CrdtExecution, /) -> Verdict:
-        """The verdict: the first refutation of a key refutes, then the first doubt leaves it open."""
+        """Check every key. Return the first refutation, else an undecided result, else upheld."""
         worst: Verdict | None = None
         for read in execution.reads(self.of.read):
             if not isinstance(read.result, Map | None):
-                worst = Undecided(f"not applicable: {read} shows no map", checker=self.name)
+                worst = Undecided(f"not applicable: {read} did not return a map", checker=self.name)
         for part in self._parts(execution):
             verdict = self.of.check(part)
             if isinstance(verdict, Refuted):
@@ -45,15 +45,15 @@ class EachKey:
         return worst
 
     def _parts(self, execution: CrdtExecution) -> Iterator[CrdtExecution]:
-        """For each key that was updated or shown, its updates, and what reads returned for it."""
-        shows = [read for read in execution.reads(self.of.read) if isinstance(read.result, Map | None)]
+        """Yield the execution projected onto each key that was updated or read."""
+        map_reads = [read for read in execution.reads(self.of.read) if isinstance(read.result, Map | None)]
         updates = [replace(each, key=str(each.key)) for each in execution.operations if each.action != self.of.read]
-        shown = (key for read in shows if isinstance(read.result, Map) for key in read.result)
+        shown = (key for read in map_reads if isinstance(read.result, Map) for key in read.result)
         for key in dict.fromkeys([*(str(update.key) for update in updates), *shown]):
-            mine = [update for update in updates if update.key == key]
-            ids = frozenset(update.id for update in mine)
-            reads = [replace(read, key=key, result=_at(read.result, key)) for read in shows]
-            yield CrdtExecution(tuple(replace(each, visible=each.visible & ids) for each in (*mine, *reads)))
+            key_updates = [update for update in updates if update.key == key]
+            ids = frozenset(update.id for update in key_updates)
+            reads = [replace(read, key=key, result=_at(read.result, key)) for read in map_reads]
+            yield CrdtExecution(tuple(replace(each, visible=each.visible & ids) for each in (*key_updates, *reads)))
 
 
 def _at(result: object, key: str) -> Value:

@@ -1,6 +1,6 @@
-"""Checkers of replicas that note what they take in (`updated`, `merged`) and the states that they come to (`state`).
+"""CRDT checkers for traces in which replicas note their updates (`updated`, `merged`) and states (`state`).
 
-A state has to stand for itself there: its digest holds the arguments that its data type makes it from.
+The digest of a `state` note must be the state itself, as the arguments of the data type's constructor.
 """
 
 from __future__ import annotations
@@ -21,73 +21,73 @@ from .laws import merge_is_a_join, updates_inflate
 T = TypeVar("T")
 
 TRIES_MAX: Final = 15
-"""How many combinations of states are tried for each law, in each run."""
+"""The maximum number of state combinations tested per law and run."""
 
 
 class Lattice(Protocol):
-    """A state that nobody can change, and that can be merged with another one."""
+    """An immutable state that can be merged with another."""
 
     def join(self, other: Self, /) -> Self:
-        """Both as one."""
+        """Return the least upper bound of the two states."""
         ...
 
 
 @dataclass(frozen=True)
 class Lawful:
-    """Decides whether states merge as in a join semilattice, and only grow, on the states that replicas were in.
+    """Checks that the recorded replica states form a join semilattice and only grow.
 
     Attributes:
-        of: the data type that the replicas of a run had.
-        tries_max: how many combinations are tried for each law.
+        of: Returns the data type that the replicas used in a run.
+        tries_max: The maximum number of combinations tested per law.
     """
 
     of: Callable[[Evidence], Callable[..., Lattice]]
     tries_max: int = TRIES_MAX
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict: on the join, then on what followed what."""
+        """Check the merge laws, then monotonicity."""
         return all_of(self.joins, self.grows)(evidence)
 
     def joins(self, evidence: Evidence, /) -> Verdict:
-        """Whether merging is commutative, associative, idempotent and inflationary."""
+        """Check that merge is commutative, associative, idempotent and inflationary."""
         make = self.of(evidence)
         states = {identity(note.fact("digest")): note for note in evidence.trace.of_kind("state")}
         return merge_is_a_join(
-            [_state(make, note) for note in states.values()], _join, tries_max=self.tries_max, copy=_itself
+            [_state(make, note) for note in states.values()], _join, tries_max=self.tries_max, copy=_no_copy
         )
 
     def grows(self, evidence: Evidence, /) -> Verdict:
-        """Whether each state of a replica is at least the one before it."""
+        """Check that each state of a replica is at least as large as its previous state."""
         make = self.of(evidence)
-        changes = [(_state(make, one), _state(make, other)) for one, other in _successions(evidence)]
-        return updates_inflate(changes, _join, tries_max=self.tries_max, copy=_itself)
+        changes = [(_state(make, one), _state(make, other)) for one, other in _transitions(evidence)]
+        return updates_inflate(changes, _join, tries_max=self.tries_max, copy=_no_copy)
 
 
 class CrdtChecker(Protocol):
-    """Decides about an execution."""
+    """A checker of CRDT executions."""
 
     def check(self, execution: CrdtExecution, /) -> Verdict:
-        """The verdict."""
+        """Check the execution."""
         ...
 
 
 @dataclass(frozen=True)
 class Specified:
-    """Decides whether each state shows readers what its specification says, given the updates that it has taken in."""
+    """Checks the value of each noted state against a specification, given the updates that the replica had delivered."""
 
     by: CrdtChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict."""
-        return self.by.check(execution_of(evidence.trace, updates_of(evidence.trace), _shown))
+        """Build the execution from the trace and check it."""
+        return self.by.check(execution_of(evidence.trace, updates_of(evidence.trace), _read_value))
 
 
-def _shown(note: Note) -> Value:
+def _read_value(note: Note) -> Value:
     fields = note.fact("fields")
     if isinstance(fields, Map) and "value" in fields:
         return fields["value"]
     raise MalformedHistory(
-        f"the note '{note}' does not say what a reader is told", field="fields", hint="Note it as the field `value`"
+        f"the note '{note}' has no read value", field="fields", hint="Record it in the field `value`"
     )
 
 
@@ -96,8 +96,8 @@ def _state(make: Callable[..., Lattice], note: Note) -> Lattice:
     return make(*parts)
 
 
-def _successions(evidence: Evidence) -> Iterator[tuple[Note, Note]]:
-    """Each two states that followed each other in one life of a replica."""
+def _transitions(evidence: Evidence) -> Iterator[tuple[Note, Note]]:
+    """Yield the pairs of consecutive states within one incarnation of a replica."""
     notes = evidence.trace.of_kind("state", *LIFECYCLE)
     for node in evidence.trace.nodes:
         for one, other in pairwise(note for note in notes if note.node == node):
@@ -109,6 +109,5 @@ def _join(one: Lattice, other: Lattice) -> Lattice:
     return one.join(other)
 
 
-def _itself(state: T) -> T:
-    """A copy of what nobody can change."""
+def _no_copy(state: T) -> T:
     return state

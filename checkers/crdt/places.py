@@ -1,7 +1,8 @@
-"""One order for all elements of a list, in which every insertion is in its place.
+"""Searches for a total order of list elements that puts every insertion at its index.
 
-What is known of the order is a transitive relation, kept as bit sets. An insertion of which nobody saw the list says only how
-many of some elements stand before its own; where that leaves a choice, both are tried.
+This is a backtracking search with constraint propagation. The known part of the order is a transitive relation, stored
+as bit sets. An insertion whose resulting list was not observed only constrains how many of certain elements precede its
+own. If propagation leaves a pair unordered, both orders are tried. The worst case is exponential.
 """
 
 from __future__ import annotations
@@ -14,15 +15,15 @@ from typing import Final, NamedTuple, TypeAlias
 from .execution import LocalOperation
 
 CHOICES_MAX: Final = 20_000
-"""How many choices are tried before a search is given up."""
+"""The maximum number of search nodes to visit before giving up."""
 
 
 FEWER: Final = 50
-"""How many are tried for each part of what contradicts itself."""
+"""The maximum number of search nodes for each search while minimizing an unsatisfiable set."""
 
 
 class Before(NamedTuple):
-    """One element stands before another one, in what a read showed."""
+    """The constraint that `one` precedes `other`, as observed by `read`."""
 
     one: Hashable
     other: Hashable
@@ -30,14 +31,14 @@ class Before(NamedTuple):
 
 
 class Place(NamedTuple):
-    """Where an insertion put its element, in a list that nobody saw.
+    """The constraint on an inserted element's position in a list that was not observed.
 
     Attributes:
-        element: what was inserted.
-        others: what else was in the list.
-        perhaps: what was in it or not, since nobody knows whether it had been inserted or deleted.
-        at: the index where the element went; one beyond the end means the end.
-        insertion: says so.
+        element: The inserted element.
+        others: The other elements that were certainly in the list.
+        perhaps: The elements that may have been in the list, because their insertion or deletion is pending.
+        at: The insertion index. An index past the end means the end.
+        insertion: The operation that imposes the constraint.
     """
 
     element: Hashable
@@ -51,28 +52,32 @@ Fact: TypeAlias = "Before | Place"
 
 
 class GaveUp(Exception):
-    """There are too many choices to try them all."""
+    """The search reached its limit without a result."""
 
 
-def order_of(facts: Sequence[Fact], *, choices_max: int | None = None) -> tuple[Hashable, ...] | None:
-    """All elements in an order that suits these facts; None: there is none.
+def order_of(constraints: Sequence[Fact], *, choices_max: int | None = None) -> tuple[Hashable, ...] | None:
+    """Return an order of all elements that satisfies the constraints, or None if there is none.
 
     Raises:
-        GaveUp: nobody knows.
+        SearchLimitReached: If the search visits `choices_max` nodes without a result.
     """
-    elements = dict.fromkeys(chain.from_iterable(map(_elements, facts)))
+    elements = dict.fromkeys(chain.from_iterable(map(_elements, constraints)))
     numbers = {element: number for number, element in enumerate(elements)}
 
     def bits(some: Sequence[Hashable]) -> int:
         return sum(1 << numbers[element] for element in some)
 
     relation = _Relation([0] * len(numbers), [0] * len(numbers))
-    if not all(relation.put(bits([fact.one]), bits([fact.other])) for fact in facts if isinstance(fact, Before)):
+    if not all(
+        relation.put(bits([constraint.one]), bits([constraint.other]))
+        for constraint in constraints
+        if isinstance(constraint, Before)
+    ):
         return None
     places = [
-        _Place(numbers[fact.element], bits(fact.others), bits(fact.perhaps), fact.at)
-        for fact in facts
-        if isinstance(fact, Place)
+        _BitPosition(numbers[constraint.element], bits(constraint.others), bits(constraint.perhaps), constraint.at)
+        for constraint in constraints
+        if isinstance(constraint, Place)
     ]
     solved = _solve(relation, places, CHOICES_MAX if choices_max is None else choices_max)
     if solved is None:
@@ -80,76 +85,77 @@ def order_of(facts: Sequence[Fact], *, choices_max: int | None = None) -> tuple[
     return tuple(sorted(elements, key=lambda element: solved.before[numbers[element]].bit_count()))
 
 
-def fewest(facts: Sequence[Fact]) -> Sequence[Fact]:
-    """Of facts that no order suits, a few that none suits, either, and of which none can be left out.
+def fewest(constraints: Sequence[Fact]) -> Sequence[Fact]:
+    """Return a minimal unsatisfiable subset of unsatisfiable constraints.
 
-    The last of the shortest beginning that contradicts itself is one of them; then the same with what comes before it, and
-    so on: O(log n) searches for each that is found. Where a search takes too long, there may be some more than needed.
+    Binary search finds the shortest unsatisfiable prefix, whose last constraint belongs to the subset, and then repeats
+    on the constraints before it. This takes O(log n) searches per constraint found. If a search reaches its limit, the
+    result may not be minimal.
     """
     found: list[Fact] = []
-    while facts and not _contradict(found):
-        least, most = 0, len(facts)
+    while constraints and not _is_unsatisfiable(found):
+        least, most = 0, len(constraints)
         while most - least > 1:
             middle = (least + most) // 2
-            if _contradict([*found, *facts[:middle]]):
+            if _is_unsatisfiable([*found, *constraints[:middle]]):
                 most = middle
             else:
                 least = middle
-        found.append(facts[least])
-        facts = facts[:least]
+        found.append(constraints[least])
+        constraints = constraints[:least]
     return found[::-1]
 
 
-def _contradict(facts: Sequence[Fact]) -> bool:
+def _is_unsatisfiable(constraints: Sequence[Fact]) -> bool:
     try:
-        return order_of(facts, choices_max=FEWER) is None
+        return order_of(constraints, choices_max=FEWER) is None
     except GaveUp:
         return False
 
 
-def _elements(fact: Fact) -> Iterator[Hashable]:
-    if isinstance(fact, Before):
-        yield from (fact.one, fact.other)
+def _elements(constraint: Fact) -> Iterator[Hashable]:
+    if isinstance(constraint, Before):
+        yield from (constraint.one, constraint.other)
     else:
-        yield from (*fact.others, *fact.perhaps, fact.element)
+        yield from (*constraint.others, *constraint.perhaps, constraint.element)
 
 
 @dataclass
 class _Relation:
-    """For each element who stands before it and who behind, as bit sets."""
+    """A strict partial order, as bit sets of each element's predecessors (`before`) and successors (`behind`)."""
 
     before: list[int]
     behind: list[int]
 
     def put(self, some: int, others: int) -> bool:
-        """Put some elements before others, with all that follows from it; False: that is not possible."""
+        """Order `some` before `others` and update the transitive closure. Return False if that would create a cycle."""
         if not some or not others or self._is_known(some, others):
             return True
         first, last = some, others
-        for number in _numbers(some):
+        for number in _bit_indices(some):
             first |= self.before[number]
-        for number in _numbers(others):
+        for number in _bit_indices(others):
             last |= self.behind[number]
         if first & last:
             return False
-        for number in _numbers(first):
+        for number in _bit_indices(first):
             self.behind[number] |= last
-        for number in _numbers(last):
+        for number in _bit_indices(last):
             self.before[number] |= first
         return True
 
     def _is_known(self, some: int, others: int) -> bool:
-        return all(not others & ~self.behind[number] for number in _numbers(some))
+        return all(not others & ~self.behind[number] for number in _bit_indices(some))
 
 
-class _Place(NamedTuple):
+class _BitPosition(NamedTuple):
     element: int
     others: int
     perhaps: int
     at: int
 
-    def conclude(self, relation: _Relation) -> tuple[int, int] | None:
-        """Who else has to stand before the element, and who behind it; None: it cannot be in its place."""
+    def propagate(self, relation: _Relation) -> tuple[int, int] | None:
+        """Return the elements newly forced before and after this one, or None if the constraint is violated."""
         before, behind = relation.before[self.element], relation.behind[self.element]
         free = self.others & ~before & ~behind
         least = (self.others & before).bit_count()
@@ -164,7 +170,7 @@ class _Place(NamedTuple):
         return (free if is_last and most <= self.at else 0), 0
 
     def choice(self, relation: _Relation) -> int:
-        """Somebody of whom it has to be decided whether they stand before the element; 0: it is in its place."""
+        """Return the bit of an element to branch on, or 0 if the constraint is satisfied."""
         before, behind = relation.before[self.element], relation.behind[self.element]
         free = self.others & ~before & ~behind
         if not free and self.others & behind and ((self.others | self.perhaps) & before).bit_count() < self.at:
@@ -172,19 +178,20 @@ class _Place(NamedTuple):
         return free & -free
 
 
-def _solve(relation: _Relation, places: Sequence[_Place], choices_max: int) -> _Relation | None:
-    """The relation with every element in its place.
+def _solve(relation: _Relation, places: Sequence[_BitPosition], choices_max: int) -> _Relation | None:
+    """Extend the relation to satisfy all position constraints, or return None if that is impossible.
 
-    What turned out to be impossible most often is decided first: a contradiction between a few insertions is then found once,
-    and not again for each order of all others (Boussemart and others, Boosting Systematic Search by Weighting Constraints, 2004).
+    The search branches first on the constraint that has failed most often. A conflict among a few insertions is then
+    found once, instead of once per order of the others (Boussemart et al., "Boosting Systematic Search by Weighting
+    Constraints", 2004).
     """
-    ahead = [relation]
+    stack = [relation]
     failures = [0] * len(places)
     for _ in range(choices_max):
-        if not ahead:
+        if not stack:
             return None
-        relation = ahead.pop()
-        impossible = _conclude(relation, places)
+        relation = stack.pop()
+        impossible = _propagate(relation, places)
         if impossible is not None:
             failures[impossible] += 1
             continue
@@ -196,29 +203,29 @@ def _solve(relation: _Relation, places: Sequence[_Place], choices_max: int) -> _
         for some, others in ((1 << place.element, free), (free, 1 << place.element)):
             tried = _Relation(relation.before[:], relation.behind[:])
             if tried.put(some, others):
-                ahead.append(tried)
+                stack.append(tried)
     raise GaveUp
 
 
-def _conclude(relation: _Relation, places: Sequence[_Place]) -> int | None:
-    """Put elements where they have to be; the number of a place that is impossible, if there is one."""
-    goes_on = True
-    while goes_on:
-        goes_on = False
+def _propagate(relation: _Relation, places: Sequence[_BitPosition]) -> int | None:
+    """Propagate the constraints to a fixed point. Return the index of a violated one, or None."""
+    changed = True
+    while changed:
+        changed = False
         for number, place in enumerate(places):
-            found = place.conclude(relation)
+            found = place.propagate(relation)
             if found is None:
                 return number
             before, behind = found
             if before or behind:
-                goes_on = True
+                changed = True
                 element = 1 << place.element
                 if not (relation.put(before, element) and relation.put(element, behind)):
                     return number
     return None
 
 
-def _numbers(bits: int) -> Iterator[int]:
+def _bit_indices(bits: int) -> Iterator[int]:
     while bits:
         last = bits & -bits
         yield last.bit_length() - 1

@@ -1,7 +1,6 @@
-"""Registers with concurrent writes: the last one by timestamp, or all that nobody has overwritten knowingly.
+"""The specifications of the last-writer-wins register and the multi-value register.
 
-Both are those of Shapiro and others, A comprehensive study of convergent and commutative replicated data types, 2011,
-section 3.2.
+Source: Shapiro et al., "A comprehensive study of convergent and commutative replicated data types" (2011), section 3.2.
 """
 
 from __future__ import annotations
@@ -17,15 +16,17 @@ from .execution import CrdtExecution, LocalOperation
 from .judging import OfReads, elements_of, no_collection
 
 CHOICES_MAX: Final = 1_000
-"""How many ways are tried to explain equal values by pending writes; beyond, nobody knows."""
+"""The maximum number of assignments of returned values to writes to try before a read is undecided."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class LastWriterWins(OfReads):
-    """Reads return the write with the largest timestamp that they saw; the initial value where they saw none. O(n) each.
+    """LWW register: a read returns the visible write with the largest timestamp, or the initial value if there is none.
 
-    A new timestamp is larger than those of all writes that its replica had seen (section 3.2.1: timestamps are consistent
-    with causality). Otherwise it may lose to a write that it was to replace. A remove writes the initial value.
+    A write's timestamp must exceed those of all writes visible to it (section 3.2.1: timestamps are consistent with
+    causality). Otherwise it could lose to a write that it should replace. A remove writes the initial value.
+
+    Cost: O(n) per read.
     """
 
     write: str = "write"
@@ -33,57 +34,59 @@ class LastWriterWins(OfReads):
     initial: Value = None
     name = "last-writer-wins"
 
-    def doubt(self, execution: CrdtExecution) -> str:
-        """Timestamps have to be there, of one kind, and different."""
+    def inapplicable_reason(self, execution: CrdtExecution) -> str:
+        """Return a reason if timestamps are missing, incomparable or not unique."""
         stamps: dict[Any, LocalOperation] = {}
         first: LocalOperation | None = None
         for write in self._writes(execution):
             first = first or write
-            if _kind(write.timestamp) is None:
-                return f"not applicable: {write} has no timestamp that can be put in order"
-            if _kind(write.timestamp) != _kind(first.timestamp):
-                return f"not applicable: {first} and {write} have timestamps of two kinds"
-            other = stamps.setdefault(_order(write), write)
+            if _timestamp_type(write.timestamp) is None:
+                return f"not applicable: {write} has no comparable timestamp"
+            if _timestamp_type(write.timestamp) != _timestamp_type(first.timestamp):
+                return f"not applicable: {first} and {write} have timestamps of different types"
+            other = stamps.setdefault(_timestamp(write), write)
             if other is not write:
-                return f"not applicable: {other} and {write} have the timestamp {to_json(write.timestamp)}"
+                return f"not applicable: {other} and {write} have the same timestamp {to_json(write.timestamp)}"
         return ""
 
-    def look_at_updates(self, execution: CrdtExecution) -> Anomaly | None:
-        """A timestamp that is no larger than one that its replica had seen."""
-        kinds = {_kind(write.timestamp) for write in self._writes(execution)}
+    def check_updates(self, execution: CrdtExecution) -> Anomaly | None:
+        """Check that each write's timestamp exceeds those of the writes visible to it."""
+        kinds = {_timestamp_type(write.timestamp) for write in self._writes(execution)}
         if None in kinds or len(kinds) > 1:
-            return None  # nobody knows which is larger
+            return None  # the timestamps are incomparable
         for write in self._writes(execution):
-            seen = None if write.is_pending else self._not_before(write, execution)
+            seen = None if write.is_pending else self._superseding_write(write, execution)
             if seen is not None:
                 return Anomaly(
                     kind="timestamp-of-the-past",
                     story=(
                         f"{write} has the timestamp {to_json(write.timestamp)}",
                         f"Its replica had seen {seen}, with the timestamp {to_json(seen.timestamp)}",
-                        "A new timestamp has to be larger than all that were seen: this write loses to what it replaces",
+                        "A new timestamp must exceed all visible ones, or the write loses to a value that it should replace",
                     ),
                 )
         return None
 
-    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
-        """What there is to say against a read."""
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+        """Check that the read returned the latest visible write, or a later pending one."""
         writes = execution.seen_by(read, self.write, self.remove)
-        last = max((write for write in writes if not write.is_pending), key=_order, default=None)
+        last = max((write for write in writes if not write.is_pending), key=_timestamp, default=None)
         if same(self._value(last), read.result):
             return None
-        later = [write for write in writes if write.is_pending and (last is None or _order(write) > _order(last))]
-        if any(same(self._value(each), read.result) and not self._not_before(each, execution) for each in later):
+        later = [
+            write for write in writes if write.is_pending and (last is None or _timestamp(write) > _timestamp(last))
+        ]
+        if any(same(self._value(each), read.result) and not self._superseding_write(each, execution) for each in later):
             return None
         why = f"The last write that it saw is {last}, at {to_json(last.timestamp)}" if last else "It saw no write"
-        others = ", or what one of those wrote" if later else ""
+        others = ", or the value of one of those" if later else ""
         return Anomaly(
             kind="not-the-last-write",
             story=(
                 f"{read}",
                 why,
-                *([f"{len(later)} later ones that it saw are pending, and may count or not"] if later else []),
-                f"So it has to return {to_json(self._value(last))}{others}",
+                *([f"{len(later)} later writes that it saw are pending and may or may not count"] if later else []),
+                f"So it must return {to_json(self._value(last))}{others}",
             ),
         )
 
@@ -93,19 +96,19 @@ class LastWriterWins(OfReads):
     def _value(self, write: LocalOperation | None) -> Value:
         return self.initial if write is None or write.action == self.remove else write.argument
 
-    def _not_before(self, write: LocalOperation, execution: CrdtExecution) -> LocalOperation | None:
-        """The last write that its replica had seen, where the timestamp of this one is no larger."""
+    def _superseding_write(self, write: LocalOperation, execution: CrdtExecution) -> LocalOperation | None:
+        """Return the latest write visible to `write` if its timestamp is not smaller than that of `write`."""
         seen = (each for each in execution.seen_by(write, self.write, self.remove) if not each.is_pending)
-        last = max(seen, key=_order, default=None)
-        return last if last is not None and _order(last) >= _order(write) else None
+        last = max(seen, key=_timestamp, default=None)
+        return last if last is not None and _timestamp(last) >= _timestamp(write) else None
 
 
-def _order(write: LocalOperation) -> Any:
+def _timestamp(write: LocalOperation) -> Any:
     return write.timestamp
 
 
-def _kind(timestamp: Value) -> Any:
-    """What timestamps must have in common to be compared: numbers, texts, or arrays of these, such as (time, node)."""
+def _timestamp_type(timestamp: Value) -> Any:
+    """Return the timestamp's comparison type: number, string, or a tuple such as (time, node). None if it has none."""
     match timestamp:
         case bool() | None:
             return None
@@ -114,26 +117,28 @@ def _kind(timestamp: Value) -> Any:
         case str():
             return str
         case tuple():
-            kinds = tuple(map(_kind, timestamp))
+            kinds = tuple(map(_timestamp_type, timestamp))
             return None if None in kinds else kinds
     return None
 
 
 @dataclass(frozen=True, kw_only=True)
 class MultiValue(OfReads):
-    """Reads return the values of all writes that they saw and that no other write that they saw had seen.
+    """Multi-value register: a read returns the values of the visible writes that no other visible write had seen.
 
-    Each value once or as often as it was written, in any order. A remove overwrites what it had seen, and has no value.
-    Before the first write there is nothing, or null alone (specification 10 begins with that).
-    O(n + what the writes seen had seen) for each read.
+    The values may be in any order, and each may appear once or as often as it was written. A remove overwrites the
+    writes visible to it and has no value. Before the first write, the result is empty or a single null (the initial
+    value in specification 10).
+
+    Cost: O(n + total size of the visible writes' `visible` sets) per read.
     """
 
     write: str = "write"
     remove: str = "remove"
     name = "multi-value-register"
 
-    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
-        """What there is to say against a read."""
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+        """Check that the read returned exactly the values that have not been overwritten."""
         result = elements_of(read)
         if result is None:
             return no_collection(read)
@@ -150,18 +155,24 @@ class MultiValue(OfReads):
         pending = len(writes) - len(settled)
         explained = self._is_explained(shown, writes) if pending else False
         if explained is None:
-            return f"{read}: too many equal values of pending writes to tell whether some of them explain it"
+            return (
+                f"{read}: too many pending writes with equal values to determine whether a subset explains the result"
+            )
         if explained:
             return None
-        told = [f"{pending} more that it saw are pending, and no choice of them explains it"] if pending else []
+        pending_lines = (
+            [f"{pending} more writes that it saw are pending, and no subset of them explains the result"]
+            if pending
+            else []
+        )
         if missing is not None:
-            why = "No other write that it saw had seen that one" + (", but for pending ones" if pending else "")
-            return Anomaly(kind="missing-sibling", story=(f"{read}", f"It saw {missing}", why, *told))
-        return Anomaly(kind="stale-sibling", story=(f"{read}", *self._why_not(extra[0], writes), *told))
+            why = "No other write that it saw overwrites that one" + (", except pending ones" if pending else "")
+            return Anomaly(kind="missing-sibling", story=(f"{read}", f"It saw {missing}", why, *pending_lines))
+        return Anomaly(kind="stale-sibling", story=(f"{read}", *self._explain_stale(extra[0], writes), *pending_lines))
 
     def _current(self, writes: Sequence[LocalOperation]) -> Mapping[Hashable, LocalOperation]:
-        """By value, a write that none of the others had seen."""
-        overwritten = _seen(writes)
+        """Return, for each value, a write of it that none of the other writes had seen."""
+        overwritten = _overwritten_ids(writes)
         return {
             identity(write.argument): write
             for write in writes
@@ -169,21 +180,21 @@ class MultiValue(OfReads):
         }
 
     def _is_explained(self, shown: Collection[Hashable], writes: Sequence[LocalOperation]) -> bool | None:
-        """Whether some of the pending writes, with all others, leave just these values. None: too many ways to try.
+        """Return whether some subset of the pending writes leaves exactly the values `shown`, or None at the limit.
 
-        For each value one write has to stand that nothing overwrites. With these chosen, every pending write that
-        overwrites none of them does no harm, unless it shows a value that is not there; so all others are taken.
+        Each value needs one surviving write. Once these are chosen, a pending write that overwrites none of them is
+        harmless unless it contributes a value that was not returned, so all other pending writes are included.
         """
-        overwritten = _seen([write for write in writes if not write.is_pending])
-        standing: dict[Hashable, list[LocalOperation]] = {value: [] for value in shown}
+        overwritten = _overwritten_ids([write for write in writes if not write.is_pending])
+        survivors: dict[Hashable, list[LocalOperation]] = {value: [] for value in shown}
         for write in writes:
             value = identity(write.argument)
-            if write.action == self.write and value in standing and write.id not in overwritten:
-                standing[value].append(write)
-        ways: Iterator[tuple[LocalOperation, ...]] = product(*standing.values())
-        if any(self._suffices(chosen, shown, writes) for chosen in islice(ways, CHOICES_MAX)):
+            if write.action == self.write and value in survivors and write.id not in overwritten:
+                survivors[value].append(write)
+        assignments: Iterator[tuple[LocalOperation, ...]] = product(*survivors.values())
+        if any(self._suffices(chosen, shown, writes) for chosen in islice(assignments, CHOICES_MAX)):
             return True
-        return None if next(ways, None) else False
+        return None if next(assignments, None) else False
 
     def _suffices(
         self, chosen: Sequence[LocalOperation], shown: Collection[Hashable], writes: Sequence[LocalOperation]
@@ -191,7 +202,7 @@ class MultiValue(OfReads):
         needed = {write.id for write in chosen}
         taken = [write for write in writes if write.id in needed or not write.is_pending or not needed & write.visible]
         while True:
-            overwritten = _seen(taken)
+            overwritten = _overwritten_ids(taken)
             extra = {
                 write.id: write
                 for write in taken
@@ -203,15 +214,15 @@ class MultiValue(OfReads):
                 return False
             taken = [write for write in taken if write.id not in extra]
 
-    def _why_not(self, value: Any, writes: list[LocalOperation]) -> tuple[str, ...]:
-        mine = next((each for each in writes if each.action == self.write and identity(each.argument) == value), None)
-        if mine is None:
-            return ("It saw no write of one of its values",)
-        later = next((write for write in writes if mine.id in write.visible and not write.is_pending), None)
+    def _explain_stale(self, value: Any, writes: list[LocalOperation]) -> tuple[str, ...]:
+        source = next((each for each in writes if each.action == self.write and identity(each.argument) == value), None)
+        if source is None:
+            return ("It returns a value of which it saw no write",)
+        later = next((write for write in writes if source.id in write.visible and not write.is_pending), None)
         if later is None:
-            return (f"One of its values was written by {mine}",)
-        return (f"It saw {later}", f"That write had seen, and so has overwritten, {mine}")
+            return (f"One of its values was written by {source}",)
+        return (f"It saw {later}", f"That write saw, and therefore overwrote, {source}")
 
 
-def _seen(writes: Sequence[LocalOperation]) -> frozenset[Hashable]:
+def _overwritten_ids(writes: Sequence[LocalOperation]) -> frozenset[Hashable]:
     return frozenset[Hashable]().union(*(write.visible for write in writes))

@@ -1,9 +1,12 @@
-"""Sets: whether an element is there that was added and removed.
+"""The specifications of CRDT sets: add-wins, observed-remove and two-phase.
 
-In the add-wins set it is when some add of it was seen that no seen remove had seen; in the two-phase set, when no remove was
-seen. The sets of Shapiro and others (A comprehensive study of convergent and commutative replicated data types, 2011,
-section 3.3), `ObservedRemove` and `RemovedForGood`, let a replica remove only what is in the set there (precondition `lookup`);
-that of Burckhardt and others (2014), `AddWins`, lets it remove anything.
+An add-wins set contains an element if some visible add of it was not seen by any visible remove. A two-phase set
+contains it if an add is visible and no remove is.
+
+`ObservedRemove` and `TwoPhaseSet` follow Shapiro et al., "A comprehensive study of convergent and commutative
+replicated
+data types" (2011), section 3.3: a replica may remove only an element that it contains (the precondition `lookup`).
+`AddWins` follows Burckhardt et al. (2014) and has no such precondition.
 """
 
 from __future__ import annotations
@@ -21,39 +24,44 @@ from .judging import OfReads, elements_of, no_collection
 
 @dataclass(frozen=True, kw_only=True)
 class OfReplicatedSets(OfReads):
-    """What the sets have in common; they differ in which removes take an add away.
+    """The base class of set specifications, which differ in which removes cancel an add.
 
-    O(updates) for each read, and for each remove among them O(adds of its element).
+    Cost: O(updates) per read, plus O(adds of its element) per visible remove.
 
     Attributes:
-        add, remove: the actions; their argument is the element.
+        add: The action name of adds. The argument is the element.
+        remove: The action name of removes. The argument is the element.
     """
 
     add: str = "add"
     remove: str = "remove"
-    removes_what_is_there: ClassVar[bool] = True
-    """Whether a replica may remove only what is in the set there."""
+    remove_requires_presence: ClassVar[bool] = True
+    """Whether a replica may remove only an element that it contains."""
 
-    def takes_away(self, remove: LocalOperation, add: LocalOperation) -> bool:
-        """Whether whoever saw that remove does not show the element for the sake of that add; both are of one element."""
+    def cancels(self, remove: LocalOperation, add: LocalOperation) -> bool:
+        """Return whether `remove` cancels `add`. Both have the same element."""
         raise NotImplementedError
 
-    def look_at_updates(self, execution: CrdtExecution) -> Anomaly | None:
-        """A remove of what its replica did not have."""
-        if not self.removes_what_is_there:
+    def check_updates(self, execution: CrdtExecution) -> Anomaly | None:
+        """Check that each remove's element was in the set at its replica."""
+        if not self.remove_requires_presence:
             return None
         for remove in execution.updates(self.remove):
-            takers = self._takers_before(remove, execution)
-            if not remove.is_pending and None not in takers:
-                why = f"It had seen {takers[0]}" if takers else "It had seen no add of the element"
+            cancelers = self._canceled_before(remove, execution)
+            if not remove.is_pending and None not in cancelers:
+                why = f"It had seen {cancelers[0]}" if cancelers else "It had seen no add of the element"
                 return Anomaly(
                     kind="removed-what-was-not-there",
-                    story=(f"{remove}", why, f"So {to_json(remove.argument)} was not there, and could not be removed"),
+                    story=(
+                        f"{remove}",
+                        why,
+                        f"So {to_json(remove.argument)} was not in the set and could not be removed",
+                    ),
                 )
         return None
 
-    def look(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
-        """What there is to say against a read."""
+    def check_read(self, execution: CrdtExecution, read: LocalOperation) -> Objection:
+        """Check that the read returned exactly the elements that have an uncanceled visible add."""
         result = elements_of(read)
         if result is None:
             return no_collection(read)
@@ -62,80 +70,97 @@ class OfReplicatedSets(OfReads):
         removes = _by_element(
             each
             for each in execution.seen_by(read, self.remove)
-            if not each.is_pending or not self.removes_what_is_there or None in self._takers_before(each, execution)
+            if not each.is_pending
+            or not self.remove_requires_presence
+            or None in self._canceled_before(each, execution)
         )
-        for element, mine in adds.items():
+        for element, element_adds in adds.items():
             if element in shown:
                 continue
-            for add in mine:
-                if not add.is_pending and not any(self._takers(add, removes.get(element, ()))):
-                    return _anomaly("missing-element", read, f"It saw {add}", self._why_there(), _not_shown(add))
+            for add in element_adds:
+                if not add.is_pending and not any(self._canceling(add, removes.get(element, ()))):
+                    return _anomaly(
+                        "missing-element", read, f"It saw {add}", self._explain_present(), _describe_missing(add)
+                    )
         for element, value in shown.items():
             settled = [remove for remove in removes.get(element, ()) if not remove.is_pending]
-            takers = [next(self._takers(add, settled), None) for add in adds.get(element, ())]
-            if None not in takers:
-                why = self._why_not(adds.get(element, ()), takers)
-                return _anomaly("extra-element", read, f"It shows {to_json(value)}", *why)
+            cancelers = [next(self._canceling(add, settled), None) for add in adds.get(element, ())]
+            if None not in cancelers:
+                why = self._explain_absent(adds.get(element, ()), cancelers)
+                return _anomaly("extra-element", read, f"It returns {to_json(value)}", *why)
         return None
 
-    def _takers(self, add: LocalOperation, removes: Iterable[LocalOperation]) -> Iterator[LocalOperation]:
-        return (remove for remove in removes if self.takes_away(remove, add))
+    def _canceling(self, add: LocalOperation, removes: Iterable[LocalOperation]) -> Iterator[LocalOperation]:
+        return (remove for remove in removes if self.cancels(remove, add))
 
-    def _takers_before(self, remove: LocalOperation, execution: CrdtExecution) -> list[LocalOperation | None]:
-        """For each add of its element that a remove had seen, who had taken it away before; None: maybe nobody."""
+    def _canceled_before(self, remove: LocalOperation, execution: CrdtExecution) -> list[LocalOperation | None]:
+        """Return, for each visible add of the remove's element, an earlier remove that certainly canceled it, or None."""
         element = _element(remove)
         adds = [each for each in execution.seen_by(remove, self.add) if _element(each) == element]
         removes = [each for each in execution.seen_by(remove, self.remove) if _element(each) == element]
         settled = [each for each in removes if not each.is_pending]
-        return [next(self._takers(add, settled), None) for add in adds]
+        return [next(self._canceling(add, settled), None) for add in adds]
 
-    def _why_there(self) -> str:
+    def _explain_present(self) -> str:
         return "It saw no remove of it"
 
-    def _why_not(self, adds: Sequence[LocalOperation], takers: Sequence[LocalOperation | None]) -> Iterator[str]:
+    def _explain_absent(
+        self, adds: Sequence[LocalOperation], cancelers: Sequence[LocalOperation | None]
+    ) -> Iterator[str]:
         if not adds:
             yield "It saw no add of it"
-        for taker in takers[:1]:
-            yield f"It saw {taker}"
+        for canceler in cancelers[:1]:
+            yield f"It saw {canceler}"
 
 
 @dataclass(frozen=True, kw_only=True)
 class AddWins(OfReplicatedSets):
-    """Reads return the elements of adds that no remove among what they saw had seen (Burckhardt et al. 2014, figure 1)."""
+    """Add-wins set: a read returns the elements with a visible add that no visible remove had seen.
+
+    Source: Burckhardt et al. (2014), figure 1.
+    """
 
     name = "add-wins-set"
-    removes_what_is_there = False
+    remove_requires_presence = False
 
-    def takes_away(self, remove: LocalOperation, add: LocalOperation) -> bool:
-        """A remove takes away the adds that it had seen."""
+    def cancels(self, remove: LocalOperation, add: LocalOperation) -> bool:
+        """Return whether the add was visible to the remove."""
         return add.id in remove.visible
 
-    def _why_there(self) -> str:
-        return "No remove that it saw had seen that add, so the element is there"
+    def _explain_present(self) -> str:
+        return "No remove that it saw had seen that add, so the element is in the set"
 
-    def _why_not(self, adds: Sequence[LocalOperation], takers: Sequence[LocalOperation | None]) -> Iterator[str]:
+    def _explain_absent(
+        self, adds: Sequence[LocalOperation], cancelers: Sequence[LocalOperation | None]
+    ) -> Iterator[str]:
         if not adds:
             yield "It saw no add of it"
-        for add, taker in zip(adds, takers, strict=True):
-            yield f"{add} had been seen by {taker}, which the read saw"
+        for add, canceler in zip(adds, cancelers, strict=True):
+            yield f"{add} had been seen by {canceler}, which the read saw"
 
 
 @dataclass(frozen=True, kw_only=True)
 class ObservedRemove(AddWins):
-    """An add-wins set from which a replica removes only what is there (Shapiro et al. 2011, specification 15)."""
+    """OR-set: an add-wins set in which a replica removes only elements that it contains.
+
+    Source: Shapiro et al. (2011), specification 15.
+    """
 
     name = "observed-remove-set"
-    removes_what_is_there = True
+    remove_requires_presence = True
 
 
 @dataclass(frozen=True, kw_only=True)
 class RemovedForGood(OfReplicatedSets):
-    """Reads return the elements of which they saw an add and no remove (Shapiro et al. 2011, specification 12)."""
+    """2P-set: a read returns the elements with a visible add and no visible remove.
+
+    Source: Shapiro et al. (2011), specification 12.
+    """
 
     name = "two-phase-set"
 
-    def takes_away(self, remove: LocalOperation, add: LocalOperation) -> bool:  # noqa: ARG002  # it is the same for all adds
-        """A remove takes away every add."""
+    def cancels(self, remove: LocalOperation, add: LocalOperation) -> bool:  # noqa: ARG002  # the same for all adds
+        """Return True: a remove cancels every add."""
         return True
 
 
@@ -148,8 +173,8 @@ def _element(update: LocalOperation) -> Hashable:
     return element
 
 
-def _not_shown(add: LocalOperation) -> str:
-    return f"It does not show {to_json(add.argument)}"
+def _describe_missing(add: LocalOperation) -> str:
+    return f"It does not return {to_json(add.argument)}"
 
 
 def _anomaly(kind: str, read: LocalOperation, *lines: str) -> Anomaly:

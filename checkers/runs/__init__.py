@@ -1,1 +1,1 @@
-"""What the trace and the history of one run say about time: its faults, who was answered, and what happened after the heal."""
+"""Analysis of a single run: its fault timeline, request outcomes, safety monitors and liveness deadlines."""

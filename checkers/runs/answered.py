@@ -1,4 +1,4 @@
-"""Who was answered, on which side of which partition, and how soon: a table of all requests of a history."""
+"""Classifies each request of a history by its outcome, its response time and its side of a partition."""
 
 from __future__ import annotations
 
@@ -14,27 +14,35 @@ from ..grouping import grouped
 from .timeline import FOR_EVER, Partition, Period, Timeline, named_by
 
 Fate: TypeAlias = Literal["answered", "late", "refused", "unanswered", "given-up", "not-due", "down", "cut-off"]
-"""What became of a request.
+"""The outcome of a request, relative to a response time bound.
 
-`answered` ok within the bound; `late`: answered ok after it; `refused`: failed; `unanswered`: nothing but silence until the
-bound had passed. Four fates owe nothing, or not yet: `given-up`, nobody waited until the bound; `not-due`, the record ended
-before; `down`, the node was down for a part of the time; `cut-off`, a partition stood between the client and its node.
+- `answered`: succeeded within the bound.
+- `late`: succeeded after the bound.
+- `refused`: failed.
+- `unanswered`: got no response within the bound.
+
+The remaining outcomes do not count against availability:
+
+- `given-up`: the client stopped waiting before the bound.
+- `not-due`: the history ended before the bound.
+- `down`: the node was down for part of the time.
+- `cut-off`: a partition separated the client from the node.
 """
 
 DENIED: Final = frozenset({"late", "refused", "unanswered"})
-"""The fates that an available system never lets a request have."""
+"""The outcomes that violate availability."""
 
 
 class NodeRequest(NamedTuple):
-    """An operation as a request to a node.
+    """An operation, viewed as a request to one node.
 
     Attributes:
-        operation: that operation.
-        node: whom it was sent to.
-        fate: what became of it.
-        waited_ns: for how long, until its end or the bound.
-        cut: the number of the partition, from 0, in which it was invoked, if there was one.
-        side: the nodes that its node could talk with, itself included; all of them where there was none.
+        operation: The operation.
+        node: The node that it was sent to.
+        fate: The outcome of the request.
+        waited_ns: How long the client waited, until completion or at most the bound.
+        cut: The index of the partition during which it was invoked, or None if there was none.
+        side: The nodes reachable from `node`, including itself. All nodes if there was no partition.
     """
 
     operation: Operation
@@ -46,15 +54,15 @@ class NodeRequest(NamedTuple):
 
 
 class Row(NamedTuple):
-    """How the requests to one side of one partition fared, or, with `cut` None, those outside of partitions.
+    """Statistics of the requests to one side of one partition, or of those outside any partition if `cut` is None.
 
     Attributes:
-        cut, side: as in `NodeRequest`.
-        begin_ns, end_ns: from when to when the partition acted; 0 and 0 outside.
-        asked: how many requests were owed an answer: those with the fates answered, late, refused and unanswered.
-        answered: how many of them got it.
-        fates: how many requests had each fate.
-        median_ns, longest_ns: how long the answered ones waited; None where there is none.
+        cut, side: See `NodeRequest`.
+        begin_ns, end_ns: The interval of the partition, or 0 and 0 if `cut` is None.
+        asked: The number of requests that required a response: those answered, late, refused or unanswered.
+        answered: The number of those that succeeded within the bound.
+        fates: The number of requests with each outcome.
+        median_ns, longest_ns: Response times of the answered requests, or None if there are none.
     """
 
     cut: int | None
@@ -69,22 +77,22 @@ class Row(NamedTuple):
 
     @property
     def share(self) -> float | None:
-        """The part of those asked that was answered, from 0 to 1."""
+        """The fraction `answered / asked`, or None if no request required a response."""
         return self.answered / self.asked if self.asked else None
 
     def to_json(self) -> dict[str, Any]:
-        """The row as JSON values."""
+        """Return the row as a JSON object."""
         return {**self._asdict(), "side": list(self.side), "fates": dict(self.fates), "share": self.share}
 
 
 @dataclass(frozen=True)
 class Answered:
-    """Who was answered: the requests of a history, and a row for each side of each partition.
+    """The classified requests of a history, with statistics for each side of each partition.
 
     Attributes:
-        requests: all operations that say which node they were sent to and when, in order.
-        cuts: the partitions.
-        unplaced: how many operations do not say.
+        requests: The operations that have a node and an invocation time, in invocation order.
+        cuts: The partitions.
+        unplaced: The number of operations that lack a node or an invocation time.
     """
 
     requests: Sequence[NodeRequest]
@@ -93,7 +101,7 @@ class Answered:
 
     @property
     def rows(self) -> tuple[Row, ...]:
-        """Outside of partitions first, then partition by partition, side by side."""
+        """The statistics, ordered by partition and side. Requests outside any partition come first."""
         groups = grouped(self.requests, lambda request: (-1 if request.cut is None else request.cut, request.side))
         return tuple(self._row(groups[place]) for place in sorted(groups))
 
@@ -116,17 +124,19 @@ class Answered:
 
 
 def answered(history: History, *, bound_ns: int, nodes: Sequence[str] = ()) -> Answered:
-    """Who was answered within the bound. O(n log n) for n events, and n times the number of partitions' sides.
+    """Classify each request by whether it succeeded within the bound.
+
+    Takes O(n log n) time for n events, plus O(n) per side of a partition.
 
     Args:
-        history: operations that name their node and have times; faults as events of the process `nemesis`.
-        bound_ns: how long an answer may take.
-        nodes: all nodes; by default those that operations and partitions name.
+        history: Operations with nodes and times, and faults as events of the process `nemesis`.
+        bound_ns: The maximum response time.
+        nodes: All nodes. By default, those named by operations and partitions.
     """
     timeline = Timeline(Evidence(history))
-    everyone = tuple(nodes) or _nodes(timeline)
-    found = [*timeline.partitions(everyone)]
-    sides = [_sides(cut, everyone) for cut in found]
+    all_nodes = tuple(nodes) or _nodes(timeline)
+    partitions = [*timeline.partitions(all_nodes)]
+    sides = [_sides(cut, all_nodes) for cut in partitions]
     apart: dict[tuple[Process, str], Sequence[Period]] = {}
     requests: list[NodeRequest] = []
     unplaced, at = 0, 0
@@ -136,29 +146,29 @@ def answered(history: History, *, bound_ns: int, nodes: Sequence[str] = ()) -> A
         if node is None:
             unplaced += 1
             continue
-        while at < len(found) and found[at].end_ns <= began:
+        while at < len(partitions) and partitions[at].end_ns <= began:
             at += 1
-        inside = at < len(found) and found[at].begin_ns <= began
+        inside = at < len(partitions) and partitions[at].begin_ns <= began
         link = operation.session, node
         if link not in apart:
-            apart[link] = _apart(*link, timeline)
-        fate, waited_ns = _fate(operation, bound_ns, timeline.ended_ns, timeline.halted[node], apart[link])
-        side = sides[at].get(node, (node,)) if inside else everyone
+            apart[link] = _disconnected_periods(*link, timeline)
+        fate, waited_ns = _classify(operation, bound_ns, timeline.ended_ns, timeline.halted[node], apart[link])
+        side = sides[at].get(node, (node,)) if inside else all_nodes
         requests.append(NodeRequest(operation, node, fate, waited_ns, at if inside else None, side))
-    return Answered(requests, found, unplaced + len(history.operations) - len(operations))
+    return Answered(requests, partitions, unplaced + len(history.operations) - len(operations))
 
 
-def _fate(
+def _classify(
     operation: Operation, bound_ns: int, end_ns: int, halted: Sequence[Period], apart: Sequence[Period]
 ) -> tuple[Fate, int]:
-    """What became of a request, and how long it waited."""
+    """Return the outcome of a request and how long the client waited."""
     began = operation.invoked_ns or 0
     ended = FOR_EVER if operation.completed_ns is None else operation.completed_ns
     waited_ns = min(ended - began, bound_ns, max(0, end_ns - began))
     if operation.outcome is Kind.OK and ended - began <= bound_ns:
         return "answered", waited_ns
     until = min(ended, began + bound_ns)
-    if any(time.meets(began + 1, until) for time in halted):  # who is back when it is asked owes an answer
+    if any(time.meets(began + 1, until) for time in halted):  # a node that restarts at the invocation must respond
         return "down", waited_ns
     if any(time.meets(began + 1, until) for time in apart):
         return "cut-off", waited_ns
@@ -169,20 +179,23 @@ def _fate(
     return ("late" if operation.outcome is Kind.OK else "unanswered"), waited_ns
 
 
-def _apart(session: Process, node: str, timeline: Timeline) -> Sequence[Period]:
-    """When this session, called c0, c1, ... there, could not talk with that node; who is not named can talk."""
+def _disconnected_periods(session: Process, node: str, timeline: Timeline) -> Sequence[Period]:
+    """Return the periods in which the session's client (c0, c1, ...) was partitioned from the node.
+
+    A client is affected only by partitions that name it.
+    """
     client = f"c{session}"
     return [Period(cut.begin_ns, cut.end_ns) for cut in timeline.partitions((client, node), naming=client)]
 
 
 def _nodes(timeline: Timeline) -> tuple[str, ...]:
-    """Those that operations and the sides or links of partitions name."""
+    """Return the nodes named by operations or by the sides or links of partitions."""
     asked = {operation.node for operation in timeline.evidence.history.operations if operation.node is not None}
     return tuple(sorted(asked.union(*(named_by(each.target) for each in timeline.faults if each.kind == "partition"))))
 
 
 def _sides(cut: Partition, nodes: Sequence[str]) -> dict[str, tuple[str, ...]]:
-    """By node: those that it can reach, over links that are hit in neither direction."""
+    """Map each node to its connected component, using only links that work in both directions."""
     side_of: dict[str, tuple[str, ...]] = {}
     for node in nodes:
         if node not in side_of:

@@ -1,7 +1,7 @@
-"""Liveness on finite runs: by when something has to happen after the heal, and what follows if it has not.
+"""Bounded liveness: checks on a finite run that an event happens within a deadline after the heal.
 
-A run that misses its bound goes on for a while, and what it then shows decides: it happens after all (late), nothing can
-happen any more (stuck), or nobody knows. Only the first two refute.
+A run that misses its deadline is extended. If the event then happens, the run is refuted as late. If all nodes become
+idle without it, the run is refuted as stuck. Otherwise the verdict is undecided.
 """
 
 from __future__ import annotations
@@ -18,24 +18,24 @@ from .notes import milliseconds, quote
 from .timeline import Timeline
 
 Bound: TypeAlias = int | Callable[[Evidence], int]
-"""Nanoseconds, or how to compute them from the evidence."""
+"""A duration in nanoseconds, or a function that computes it from the evidence."""
 
 METHOD: Final = "times after the heal"
 
 PATIENCE: Final = 8
-"""So many bounds after the heal it is too late for what has not happened, whether it is late or stuck."""
+"""How far a run may be extended while waiting for a missing event, in multiples of the bound."""
 
 
 @dataclass(frozen=True, slots=True)
 class Deadline:
-    """By when something has to happen, and what the run shows if it has not.
+    """The deadline for an event, with methods that build the verdict.
 
     Attributes:
-        checker: the name of who asks.
-        since_ns: when the waiting began.
-        bound_ns: how long it may take.
-        period_ns: a run in which no node noted anything for three of these, up to its end, is stuck. By default the bound.
-        timeline: of the run.
+        checker: The id of the checker.
+        since_ns: When the wait began.
+        bound_ns: The time allowed.
+        period_ns: A run is stuck if no node notes anything during its last three periods. Defaults to the bound.
+        timeline: The timeline of the run.
     """
 
     checker: str
@@ -46,37 +46,46 @@ class Deadline:
 
     @property
     def at_ns(self) -> int:
-        """The last moment that is in time."""
+        """The latest time that meets the deadline."""
         return self.since_ns + self.bound_ns
 
     def verdict(self, what: str, happened_ns: int | None, *, facts: Sequence[Note] = ()) -> Verdict:
-        """The verdict on something that happened then, or (None) did not happen as long as the run went on."""
+        """Return the verdict for an event that happened at `happened_ns`, or never if that is None."""
         if happened_ns is not None and happened_ns <= self.at_ns:
             took = {"bound_ns": self.bound_ns, "took_ns": max(0, happened_ns - self.since_ns)}
             return Upheld(checker=self.checker, method=METHOD, evidence=took)
         if happened_ns is not None:
-            story = (self.allowance(what), f"It came at {milliseconds(happened_ns)}.", *map(quote, facts))
-            return self.refuted("late", story, facts=facts)
+            explanation = (
+                self.allowance(what),
+                f"It happened late, at {milliseconds(happened_ns)}.",
+                *map(quote, facts),
+            )
+            return self.refuted("late", explanation, facts=facts)
         return self.missing(what, facts=facts)
 
     def noted(self, what: str, note: Note | None, *before: Note) -> Verdict:
-        """The verdict on what this note tells of, or (None) no note; the others say why it was due."""
+        """Return the verdict for the event that `note` records (None if it never happened). `before` is its context."""
         if note is None:
             return self.missing(what, facts=before)
         return self.verdict(what, note.time, facts=(*before, note))
 
     def missing(self, what: str, *, operations: Sequence[Operation] = (), facts: Sequence[Note] = ()) -> Verdict:
-        """The verdict on something that did not happen: stuck, or nobody knows."""
+        """Return the verdict for an event that never happened: refuted if the run is stuck, else undecided."""
         ended_ns, quiet_since = self.timeline.ended_ns, max(self.since_ns, self.timeline.changed_ns)
         if ended_ns > self.at_ns and ended_ns - quiet_since >= 3 * self.period_ns:
             stuck = (
-                f"It never came: nothing happened at any node after {milliseconds(quiet_since)}, "
-                f"and the run went on until {milliseconds(ended_ns)}."
+                f"It never happened: all nodes were idle from {milliseconds(quiet_since)} "
+                f"until the run ended at {milliseconds(ended_ns)}."
             )
-            story = (self.allowance(what), *map(quote, facts), *(f"  {operation}" for operation in operations), stuck)
-            return self.refuted("stuck", story, operations=operations, facts=facts)
-        when = "before its bound" if ended_ns <= self.at_ns else "while nodes were still at it"
-        reason = f"no sign of {what}, but the run ended at {milliseconds(ended_ns)}, {when}"
+            explanation = (
+                self.allowance(what),
+                *map(quote, facts),
+                *(f"  {operation}" for operation in operations),
+                stuck,
+            )
+            return self.refuted("stuck", explanation, operations=operations, facts=facts)
+        when = "before the deadline" if ended_ns <= self.at_ns else "while nodes were still active"
+        reason = f"expected {what}, but the run ended at {milliseconds(ended_ns)}, {when}"
         until_ns = self.since_ns + PATIENCE * self.bound_ns
         return Undecided(
             reason, until_ns=until_ns, checker=self.checker, method=METHOD, evidence={"bound_ns": self.bound_ns}
@@ -85,22 +94,23 @@ class Deadline:
     def refuted(
         self, kind: str, story: tuple[str, ...], *, operations: Sequence[Operation] = (), facts: Sequence[Note] = ()
     ) -> Refuted:
-        """Refuted, with the bound as evidence."""
+        """Return a refutation with the bound as evidence."""
         anomaly = Anomaly(kind, story, operations=tuple(operations), facts=tuple(facts))
         return Refuted(anomaly, checker=self.checker, method=METHOD, evidence={"bound_ns": self.bound_ns})
 
     def allowance(self, what: str) -> str:
-        """What a story says first: what was allowed."""
+        """Return the first line of an explanation, which states the deadline."""
         at, bound, since = map(milliseconds, (self.at_ns, self.bound_ns, self.since_ns))
-        return f"By {at}, {bound} after {since}, there had to be {what}."
+        return f"Expected {what} by {at} ({bound} after {since})."
 
 
 @dataclass(frozen=True, kw_only=True)
 class Timely:
-    """What checkers of liveness share: something has to happen within a bound.
+    """The base class of liveness checkers that require an event within a bound.
 
     Attributes:
-        bound, period: nanoseconds, or computed from the evidence; `Deadline` says what they mean.
+        bound: The time allowed. See `Deadline`.
+        period: The idle period for detecting a stuck run, or None to use the bound. See `Deadline`.
     """
 
     name: ClassVar[str]
@@ -109,12 +119,12 @@ class Timely:
     period: Bound | None = None
 
     def deadline(self, evidence: Evidence, since_ns: int) -> Deadline:
-        """The deadline for what this run was waiting for since then."""
+        """Return the deadline for a wait that began at `since_ns`."""
         bound_ns = nanoseconds(self.bound, evidence)
         period_ns = bound_ns if self.period is None else nanoseconds(self.period, evidence)
         return Deadline(self.name, since_ns, bound_ns, period_ns, Timeline(evidence))
 
 
 def nanoseconds(bound: Bound, evidence: Evidence) -> int:
-    """The bound in this run."""
+    """Return the value of `bound` for this run, in nanoseconds."""
     return bound if isinstance(bound, int) else bound(evidence)

@@ -1,9 +1,11 @@
-"""Happens-before among messages (Lamport 1978), computed by the checker from posts and deliveries.
+"""The happens-before relation on messages (Lamport 1978), computed from the posts and deliveries in a trace.
 
-A node's own events are in order, across its crashes too, and a post comes before each delivery of its message. Whatever
-clocks the system under test keeps play no part. The checker's clocks count posts: `past` of a message says how many messages
-of each node happened before it, itself included. So `a` happened before `b` exactly when `b.past[a.node] >= a.number`,
-and all of it takes O(n k) steps for n notes of k nodes.
+The events of a node are ordered, even across crashes, and a post precedes every delivery of its message. Clocks of the
+system under test are ignored. The checker computes its own vector clocks, which count posts: a message's `past` gives
+the number of messages of each node that happened before it, including itself. So `a` happened before `b` if and only if
+`b.past[a.node] >= a.number`.
+
+Cost: O(n k) time for n notes and k nodes.
 """
 
 from __future__ import annotations
@@ -18,15 +20,15 @@ from ...histories.values import Value, identity, to_json
 
 @dataclass(frozen=True, slots=True)
 class Posted:
-    """One message.
+    """A posted message and its vector clock.
 
     Attributes:
-        at: the place of its post in the trace.
-        note: its post.
-        message: its id.
-        node: the number of its node.
-        number: which one of its node's messages it is, from 1.
-        past: by node, how many messages happened before it, itself included.
+        at: The index of the post in the trace.
+        note: The `posted` note.
+        message: The message id.
+        node: The index of the posting node.
+        number: The message's sequence number at that node, starting at 1.
+        past: For each node, the number of its messages that happened before this one, including this one.
     """
 
     at: int
@@ -37,11 +39,11 @@ class Posted:
     past: tuple[int, ...]
 
     def precedes(self, other: Posted) -> bool:
-        """Whether it happened before the other."""
+        """Return whether this message happened before `other`."""
         return self.at != other.at and other.past[self.node] >= self.number
 
     def is_concurrent(self, other: Posted) -> bool:
-        """Whether neither happened before the other."""
+        """Return whether neither message happened before the other."""
         return self.at != other.at and not self.precedes(other) and not other.precedes(self)
 
     def __str__(self) -> str:
@@ -49,13 +51,13 @@ class Posted:
 
 
 class HappensBefore:
-    """The order of the messages of a trace.
+    """The happens-before order of the messages in a trace.
 
     Attributes:
-        nodes: the names of all nodes.
-        posts: in the order of the trace.
-        deliveries: how many there are.
-        inapplicable: why there is no such order (a delivery of what nobody posted, two posts of one id); "" when there is.
+        nodes: The names of all nodes.
+        posts: The messages, in trace order.
+        deliveries: The number of deliveries.
+        inapplicable: Why the order is undefined (a delivery without a post, or a duplicate id), or "" if it is defined.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -81,7 +83,7 @@ class HappensBefore:
         known = self._found.get(identity(message))
         if known is not None:
             if (known.note.node, known.note.facts) != (note.node, note.facts):
-                self.inapplicable = self.inapplicable or f"two messages are called {to_json(message)}"
+                self.inapplicable = self.inapplicable or f"two messages have the id {to_json(message)}"
             return
         self._knowledge[node][node] += 1
         post = Posted(at, note, message, node, self._knowledge[node][node], tuple(self._knowledge[node]))
@@ -93,61 +95,61 @@ class HappensBefore:
     def _deliver(self, at: int, note: Note) -> None:
         post = self.post_of(note)
         if post is None:
-            told = to_json(note.fact("message"))
-            self.inapplicable = self.inapplicable or f"{note.node} takes in {told}, which nobody has posted"
+            message = to_json(note.fact("message"))
+            self.inapplicable = self.inapplicable or f"{note.node} delivers {message}, which was never posted"
             return
         node = self._numbers[note.node]
         self.deliveries += 1
         self._knowledge[node] = [max(mine, its) for mine, its in zip(self._knowledge[node], post.past, strict=True)]
         self._events[node].append((at, note, post))
 
-    # --- questions
+    # --- queries
 
     def post_of(self, note: Note) -> Posted | None:
-        """The post of the message that a note is about; None when nobody has posted it."""
+        """Return the post of the message that `note` refers to, or None if it was never posted."""
         return self.find(note.fact("message"))
 
     def find(self, message: Value) -> Posted | None:
-        """The post of a message."""
+        """Return the post of the message with this id, or None."""
         return self._found.get(identity(message))
 
     def of_node(self, node: int) -> Sequence[Posted]:
-        """The messages of a node, in its order."""
+        """Return the messages of a node, in the order in which it posted them."""
         return self._of_node[node]
 
     @property
     def ordered_pairs(self) -> int:
-        """How many pairs of messages are ordered."""
+        """The number of message pairs that are ordered by happens-before."""
         return sum(sum(post.past) - 1 for post in self.posts)
 
     def path(self, first: Posted, last: Posted) -> tuple[Note, ...]:
-        """How the first happened before the last: posts and deliveries, by way of as few messages as possible."""
-        came: dict[int, tuple[Note, Posted]] = {}
-        looked_at = [0] * len(self.nodes)
+        """Return the posts and deliveries of a shortest causal chain from `first` to `last`."""
+        successor: dict[int, tuple[Note, Posted]] = {}
+        visited = [0] * len(self.nodes)
         queue = deque([last])
-        while first.at not in came:
+        while first.at not in successor:
             later = queue.popleft()
-            for note, earlier in self._before(later, looked_at):
-                if earlier.at not in came and earlier.at != last.at:
-                    came[earlier.at] = (note, later)
+            for note, earlier in self._before(later, visited):
+                if earlier.at not in successor and earlier.at != last.at:
+                    successor[earlier.at] = (note, later)
                     queue.append(earlier)
-        return tuple(_along(first, last, came))
+        return tuple(_along(first, last, successor))
 
-    def _before(self, post: Posted, looked_at: list[int]) -> Iterator[tuple[Note, Posted]]:
-        """Posts and deliveries at a message's node before it, the latest first, but for those looked at before."""
+    def _before(self, post: Posted, visited: list[int]) -> Iterator[tuple[Note, Posted]]:
+        """Return the unvisited posts and deliveries that precede `post` at its node, latest first."""
         events = self._events[post.node]
-        begin = looked_at[post.node]
+        begin = visited[post.node]
         end = next(place for place, (at, _, _) in enumerate(events) if at == post.at)
-        looked_at[post.node] = max(begin, end)
+        visited[post.node] = max(begin, end)
         return ((note, earlier) for _, note, earlier in reversed(events[begin:end]))
 
 
-def _along(first: Posted, last: Posted, came: dict[int, tuple[Note, Posted]]) -> Iterator[Note]:
-    """The notes on the way: each post, and the delivery of its message at the node of the next."""
+def _along(first: Posted, last: Posted, successor: dict[int, tuple[Note, Posted]]) -> Iterator[Note]:
+    """Yield each post on the chain, followed by its delivery at the node of the next post."""
     post = first
     while post.at != last.at:
         yield post.note
-        note, later = came[post.at]
+        note, later = successor[post.at]
         if note.kind == "delivered":
             yield note
         post = later

@@ -1,4 +1,4 @@
-"""Load balance: no node answers much more than its part, nor takes in every update."""
+"""Load balance checkers: no node serves far more than its share of requests, and updates are not applied everywhere."""
 
 from __future__ import annotations
 
@@ -18,64 +18,69 @@ METHOD = "counts"
 
 @dataclass(frozen=True, kw_only=True)
 class BalancedRequests:
-    """With n healthy nodes, none answers more than 2/n of these operations.
+    """Checks that none of n healthy nodes serves more than 2/n of the operations.
 
-    Clients that go round the nodes do so each for itself, and begin wherever they like: so one more is allowed for each of
-    them. One that goes on as a new process, after a request that got no answer, begins anew. This is for runs in which all nodes
-    stay up.
+    Each client does its own round robin from an arbitrary node, so one extra operation is allowed per client. A client
+    that continues as a new process after a timeout counts as a new client. Use this checker only on runs in which all
+    nodes stay up.
 
     Attributes:
-        actions: those of the operations that are counted.
+        actions: The actions to count.
     """
 
     actions: frozenset[str]
     name: ClassVar[str] = "shared-work"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on the node that answered most."""
-        answered = [
+        """Check the node that served the most operations."""
+        completed = [
             operation
             for operation in evidence.history.operations
             if operation.action in self.actions and operation.outcome is Kind.OK and operation.node is not None
         ]
-        nodes, clients = len(evidence.trace.nodes), len({operation.process for operation in answered})
-        most = 2 * len(answered) / max(1, nodes) + clients
-        if most >= len(answered):
-            reason = f"nothing to judge: {len(answered)} operations are too few for {nodes} nodes and {clients} clients"
+        nodes, clients = len(evidence.trace.nodes), len({operation.process for operation in completed})
+        limit = 2 * len(completed) / max(1, nodes) + clients
+        if limit >= len(completed):
+            reason = (
+                f"nothing to check: {len(completed)} operations are too few for {nodes} nodes and {clients} clients"
+            )
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
-        counts = Counter(str(operation.node) for operation in answered)
+        counts = Counter(str(operation.node) for operation in completed)
         node, count = counts.most_common(1)[0]
-        told = {"answered": dict(sorted(counts.items())), "most": most}
-        if count <= most:
-            return Upheld(checker=self.name, method=METHOD, operations=len(answered), evidence=told)
-        story = (
-            f"Of {len(answered)} operations, {node} answered {count}; there are {nodes} nodes",
-            f"Each may answer twice its part, and one more for each client: {most:.1f}",
+        counted = {"answered": dict(sorted(counts.items())), "most": limit}
+        if count <= limit:
+            return Upheld(checker=self.name, method=METHOD, operations=len(completed), evidence=counted)
+        explanation = (
+            f"{node} served {count} of {len(completed)} operations in a cluster of {nodes} nodes",
+            f"The limit is {limit:.1f}: twice an equal share, plus one per client",
         )
-        mine = tuple(operation for operation in answered if operation.node == node)
+        served = tuple(operation for operation in completed if operation.node == node)
         return Refuted(
-            Anomaly("one-does-it-all", story, operations=mine), checker=self.name, method=METHOD, evidence=told
+            Anomaly("one-does-it-all", explanation, operations=served),
+            checker=self.name,
+            method=METHOD,
+            evidence=counted,
         )
 
 
 class BalancedUpdates:
-    """With n nodes, one of them at least takes in no more than 2/n of the updates that any of them notes as `merged`."""
+    """Checks that at least one of n nodes applies no more than 2/n of all updates in `merged` notes."""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on the node that took in least."""
-        taken: dict[str, set[Hashable]] = {node: set() for node in evidence.trace.nodes}
+        """Check the node that applied the fewest updates."""
+        applied: dict[str, set[Hashable]] = {node: set() for node in evidence.trace.nodes}
         for note in evidence.trace.of_kind("merged"):
-            taken.setdefault(note.node, set()).update(map(identity, merged_updates(note)))
-        updates, nodes = len(set().union(*taken.values())), len(taken)
+            applied.setdefault(note.node, set()).update(map(identity, merged_updates(note)))
+        updates, nodes = len(set().union(*applied.values())), len(applied)
         if nodes < 3 or not updates:
-            reason = f"nothing to judge: {updates} updates of {nodes} nodes"
+            reason = f"nothing to check: {updates} updates on {nodes} nodes"
             return Undecided(reason, is_vacuous=True, checker="shared-updates", method=METHOD)
-        shares = {node: len(mine) for node, mine in taken.items()}
+        shares = {node: len(ids) for node, ids in applied.items()}
         least = min(shares.values())
         if least * nodes <= 2 * updates:
             return Upheld(checker="shared-updates", method=METHOD, operations=updates, evidence={"taken": shares})
-        story = (
-            f"There were {updates} updates, and each of {nodes} nodes took in {least} at least",
-            f"Twice a fair part is {2 * updates / nodes:.1f}",
+        explanation = (
+            f"Each of the {nodes} nodes applied at least {least} of the {updates} updates",
+            f"The limit is {2 * updates / nodes:.1f}: twice an equal share",
         )
-        return Refuted(Anomaly("each-does-it-all", story), checker="shared-updates", method=METHOD)
+        return Refuted(Anomaly("each-does-it-all", explanation), checker="shared-updates", method=METHOD)

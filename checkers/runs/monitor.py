@@ -1,7 +1,7 @@
-"""Safety properties: checkers of a trace that watch a run, and speak as soon as they see a violation.
+"""Online monitors for safety properties of traces.
 
-A property is built on `observe`, one note at a time, so that the same code checks a recorded trace and stops a run at the
-violation as it happens. What a node does not note never refutes (a crash may have come first); what it notes may.
+A property implements `observe`, which processes one note at a time. The same code can therefore check a recorded trace
+or stop a running simulation at the violation. A missing note never refutes, because the node may have crashed first.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from copy import copy
 from dataclasses import replace
-from typing import ClassVar, Final, Self
+from typing import Any, ClassVar, Final, Self
 
 from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
@@ -21,47 +21,59 @@ from .notes import milliseconds
 
 
 class SafetyProperty(ABC):
-    """A property that a finite trace can break: it checks traces and evidence, and monitors one run.
+    """A property that a finite trace can violate. It checks recorded traces and monitors running simulations.
 
-    `check` and `__call__` watch with a fresh monitor and leave this one alone.
+    `check` and `__call__` use a fresh monitor and do not modify this object.
 
     Attributes:
-        name: in kebab case.
-        looks_at: the kinds of note that it cannot judge without.
-        heeds: all kinds of note that say anything to it; none: every kind. A recorded trace is read faster with it.
-        nodes: the nodes of the cluster, where they are known.
-        judged: how many facts it has held against others so far.
+        name: The checker id, in kebab case.
+        required_notes: The kinds of note without which the check is vacuous. `looks_at` is an alias.
+        observed_notes: All kinds of note that affect the property, or empty for every kind. Other notes are skipped,
+            which speeds up checking. `heeds` is an alias.
+        nodes: The nodes of the cluster, if known.
+        judged: The number of facts checked so far. It is reported in the evidence under the same name.
     """
 
     name: ClassVar[str]
+    required_notes: ClassVar[tuple[str, ...]]
+    observed_notes: ClassVar[frozenset[str]] = frozenset()
     looks_at: ClassVar[tuple[str, ...]]
     heeds: ClassVar[frozenset[str]] = frozenset()
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        """Let a subclass define each list of notes under either of its names."""
+        super().__init_subclass__(**options)
+        for new, old in (("required_notes", "looks_at"), ("observed_notes", "heeds")):
+            if new in vars(cls):
+                setattr(cls, old, vars(cls)[new])
+            elif old in vars(cls):
+                setattr(cls, new, vars(cls)[old])
 
     def __init__(self, *, nodes: Sequence[str] = ()) -> None:
         self.nodes, self.judged = tuple(nodes), 0
         self._begin()
 
-    def _begin(self) -> None:  # noqa: B027  # not every property has something to remember
-        """Forget all of a run."""
+    def _begin(self) -> None:  # noqa: B027  # some properties are stateless
+        """Reset the per-run state."""
 
     def monitor(self, nodes: Sequence[str] = ()) -> Self:
-        """A fresh one, to watch a run of these nodes."""
+        """Return a fresh monitor for a run with these nodes."""
         fresh = copy(self)
         SafetyProperty.__init__(fresh, nodes=nodes)
         return fresh
 
     @abstractmethod
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in the next note of the trace; answers the violation that it completes."""
+        """Process the next note, and return the violation that it completes, if any."""
 
     def conclude(self) -> Anomaly | None:
-        """The violation that only the end of the trace shows."""
+        """Return a violation that is detectable only at the end of the trace, if any."""
         return None
 
     def watch(self, trace: Trace) -> Anomaly | None:
-        """Observe every note of a trace; answers the first violation."""
-        observe, heeds = self.observe, self.heeds
-        notes = [note for note in trace if note.kind in heeds] if heeds else trace
+        """Observe every note of a trace, and return the first violation."""
+        observe, kinds = self.observe, self.observed_notes
+        notes = [note for note in trace if note.kind in kinds] if kinds else trace
         for note in notes:
             anomaly = observe(note)
             if anomaly is not None:
@@ -69,40 +81,40 @@ class SafetyProperty(ABC):
         return self.conclude()
 
     def check(self, trace: Trace, /) -> Verdict:
-        """Refuted by the first violation; Undecided where the trace holds nothing to judge.
+        """Check a trace. The first violation refutes, and a trace with nothing to check is undecided.
 
-        Where the trace is full, the story ends with the messages between the two events that matter most.
+        If the trace includes messages, the explanation ends with the causal chain between the two conflicting events.
         """
         monitor = self.monitor(trace.nodes)
         anomaly = monitor.watch(trace)
         if anomaly is not None:
             anomaly = replace(anomaly, story=(*anomaly.story, *chain_of(anomaly.facts, trace)))
-        few = f"nothing to judge: too few notes of {', '.join(self.looks_at)} in this trace"
+        vacuous_reason = f"nothing to check: the trace has too few notes of kind {', '.join(self.required_notes)}"
         evidence = {"notes": len(trace), "judged": monitor.judged}
         return conclude(
             anomaly,
-            vacuous="" if monitor.judged else few,
+            vacuous="" if monitor.judged else vacuous_reason,
             checker=self.name,
             method="one pass over the notes",
             evidence=evidence,
         )
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on the trace."""
+        """Check the trace of a run."""
         return self.check(evidence.trace)
 
 
 FIRST: Final = "the first event"
 LAST: Final = "the last event"
 AS_POST: Final = (None, None, "")
-"""The rest of the facts of a `posted` note, which the order does not look at."""
+"""Placeholders for the facts of a `posted` note that `HappensBefore` ignores."""
 
 
 def chain_of(facts: Sequence[Note], trace: Trace) -> tuple[str, ...]:
-    """Lines on how the last of these notes of a trace could know of the last one before it at another node.
+    """Describe a shortest message chain to the last note of `facts` from the latest earlier one at another node.
 
-    As few messages as possible, each in a line; or that there were none. Nothing where all of the notes are of one node,
-    or the trace holds no messages.
+    Returns one line per message, or one line saying that there is no chain. Returns no lines if all notes are from one
+    node or the trace has no messages.
     """
     if not facts or not any(note.kind == "send" for note in trace):
         return ()
@@ -112,18 +124,18 @@ def chain_of(facts: Sequence[Note], trace: Trace) -> tuple[str, ...]:
         return ()
     order = HappensBefore(Trace(_as_posts(trace, first, last), nodes=trace.nodes))
     begin, end = order.find(FIRST), order.find(LAST)
-    assert begin is not None, "the first event stands in the trace"
-    assert end is not None, "the last event stands in the trace"
+    assert begin is not None, "the first event must be in the trace"
+    assert end is not None, "the last event must be in the trace"
     if not begin.precedes(end):
-        return (f"In between, {last.node} heard nothing from {first.node}, directly or through others.",)
+        return (f"In between, no message from {first.node} reached {last.node}, directly or indirectly.",)
     steps = order.path(begin, end)[1:-1]
     sent, taken = steps[::2], steps[1::2]
-    lines = (_tell(post, delivery) for post, delivery in zip(sent, taken, strict=True))
-    return (f"The way from {first.node} to {last.node}:", *(f"  {line}" for line in lines))
+    lines = (_format_message(post, delivery) for post, delivery in zip(sent, taken, strict=True))
+    return (f"Message chain from {first.node} to {last.node}:", *(f"  {line}" for line in lines))
 
 
 def _as_posts(trace: Trace, first: Note, last: Note) -> Iterator[Note]:
-    """The messages of a trace as posts and first deliveries, and the two events as posts that reach nobody."""
+    """Yield the trace's messages as posts and first deliveries, and the two events as posts that are never delivered."""
     delivered: set[Value] = set()
     for note in trace:
         if note is first or note is last:
@@ -135,9 +147,7 @@ def _as_posts(trace: Trace, first: Note, last: Note) -> Iterator[Note]:
             yield Note(note.time, note.node, "delivered", (note.facts[0],))
 
 
-def _tell(post: Note, delivery: Note) -> str:
-    """`n1 sent append_entries to n2 at 12 ms, which took it at 14.5 ms`."""
+def _format_message(post: Note, delivery: Note) -> str:
+    """Format a message as `n1 sent append_entries to n2 at 12 ms, delivered at 14.5 ms`."""
     _, to, _, kind = post.facts
-    return (
-        f"{post.node} sent {kind} to {to} at {milliseconds(post.time)}, which took it at {milliseconds(delivery.time)}"
-    )
+    return f"{post.node} sent {kind} to {to} at {milliseconds(post.time)}, delivered at {milliseconds(delivery.time)}"

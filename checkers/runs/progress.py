@@ -1,4 +1,4 @@
-"""Whether clients are answered again after the heal, within a bound."""
+"""The progress checker: after the heal, client operations succeed within a bound."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from .notes import milliseconds
 from .timeline import FOR_EVER, Timeline, is_during
 
 
-def _everyone(_operation: Operation, _evidence: Evidence) -> bool:
+def _always(_operation: Operation, _evidence: Evidence) -> bool:
     return True
 
 
 class Outage(NamedTuple):
-    """Operations of one session, one after the other, that were not answered ok, and the one that was, if there is one."""
+    """Consecutive unsuccessful operations of one session, and the successful operation that followed, if any."""
 
     failed: tuple[Operation, ...]
     recovered: Operation | None
@@ -27,46 +27,43 @@ class Outage(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class Progress(Timely):
-    """Operations invoked after the heal complete within the bound.
+    """Checks that operations invoked after the heal succeed within the bound.
 
-    An operation completes when it is answered ok (a refusal that depends on the state is ok). A client gives up earlier
-    than a system may take to recover, so what counts is how long a session goes without an answer: from the invocation of
-    an operation that is not answered until the end of the last one in a row. That may not be longer than the bound, and
-    neither may any answer take longer. An operation that was sent to a node that is down is not counted unless it is
-    answered.
+    An operation succeeds if it completes with ok, which includes a rejection that depends on the state. A client may
+    time out before the system recovers, so the checker measures outages per session: from the invocation of an
+    unsuccessful operation to the end of the last consecutive one. Neither an outage nor a single successful operation
+    may exceed the bound. An unsuccessful operation sent to a node that is down is ignored.
 
     Attributes:
-        counts: which operations are owed an answer, besides; for clusters that stay cut after the heal.
+        counts: A further filter for the operations that must succeed, such as for a cluster that stays partitioned.
     """
 
     name: ClassVar[str] = "progress"
 
-    counts: Callable[[Operation, Evidence], bool] = _everyone
+    counts: Callable[[Operation, Evidence], bool] = _always
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Upheld, or Refuted as late or stuck; Undecided where the run does not tell."""
+        """Check the run. It is refuted as late or stuck, or undecided if it ended too early."""
         timeline = Timeline(evidence)
         healed = timeline.heal_ns
         if healed is None:
-            return Undecided("nothing to judge: the history tells of no heal", checker=self.name, method=METHOD)
-        owed = self._owed(evidence, healed)
-        answered = [operation for operation in owed if operation.outcome is Kind.OK]
+            return Undecided("nothing to check: the history has no heal phase", checker=self.name, method=METHOD)
+        required = self._required(evidence, healed)
+        succeeded = [operation for operation in required if operation.outcome is Kind.OK]
         bound_ns = nanoseconds(self.bound, evidence)
-        outages = list(_outages(owed))
+        outages = list(_outages(required))
         lengths_ns = [_length_ns(outage, timeline.ended_ns) for outage in outages]
         long = [outage for outage, length_ns in zip(outages, lengths_ns, strict=True) if length_ns > bound_ns]
         if long:
-            return self._judge(next((outage for outage in long if outage.recovered), long[0]), evidence)
-        if not answered:
-            reason = (
-                "nothing to judge: no operation invoked after the heal was answered, and none waited for long enough"
-            )
+            return self._check_outage(next((outage for outage in long if outage.recovered), long[0]), evidence)
+        if not succeeded:
+            reason = "nothing to check: no operation invoked after the heal succeeded, and none waited past the bound"
             return Undecided(reason, checker=self.name, method=METHOD)
-        told = {"bound_ns": bound_ns, "answered": len(answered), "took_ns": max(lengths_ns)}
-        return Upheld(checker=self.name, method=METHOD, operations=len(owed), evidence=told)
+        measured = {"bound_ns": bound_ns, "answered": len(succeeded), "took_ns": max(lengths_ns)}
+        return Upheld(checker=self.name, method=METHOD, operations=len(required), evidence=measured)
 
-    def _owed(self, evidence: Evidence, healed_ns: int) -> list[Operation]:
-        """The operations that were invoked after the heal and have a claim to be answered."""
+    def _required(self, evidence: Evidence, healed_ns: int) -> list[Operation]:
+        """Return the operations invoked after the heal that are required to succeed."""
         down = Timeline(evidence).down
         return [
             operation
@@ -77,34 +74,34 @@ class Progress(Timely):
             and self.counts(operation, evidence)
         ]
 
-    def _judge(self, outage: Outage, evidence: Evidence) -> Verdict:
-        """The verdict on a session that waited for longer than the bound."""
+    def _check_outage(self, outage: Outage, evidence: Evidence) -> Verdict:
+        """Return the verdict for an outage that exceeded the bound."""
         first = outage.failed[0]
         deadline = self.deadline(evidence, _begin_ns(first))
         if outage.recovered is None:
-            return deadline.missing("an answer", operations=(first,))
+            return deadline.missing("a successful response", operations=(first,))
         shown = tuple(dict.fromkeys((first, outage.failed[-1], outage.recovered)))
-        story = (
-            deadline.allowance("an answer"),
-            "It came too late:",
+        explanation = (
+            deadline.allowance("a successful response"),
+            "The response was late:",
             *(f"  {_timed(operation)}" for operation in shown),
         )
-        return deadline.refuted("late", story, operations=shown)
+        return deadline.refuted("late", explanation, operations=shown)
 
 
-def _outages(owed: Iterable[Operation]) -> Iterator[Outage]:
-    """By session: each row of failures, and each answer by itself, which may have taken too long."""
+def _outages(required: Iterable[Operation]) -> Iterator[Outage]:
+    """Yield each session's runs of consecutive failures, and each success by itself, since it may have been slow."""
     failed: dict[Process, list[Operation]] = {}
-    for operation in owed:
-        row = failed.setdefault(operation.session, [])
+    for operation in required:
+        streak = failed.setdefault(operation.session, [])
         if operation.outcome is not Kind.OK:
-            row.append(operation)
+            streak.append(operation)
             continue
         yield Outage((operation,), operation)
-        if row:
-            yield Outage(tuple(row), operation)
-            row.clear()
-    yield from (Outage(tuple(row), None) for row in failed.values() if row)
+        if streak:
+            yield Outage(tuple(streak), operation)
+            streak.clear()
+    yield from (Outage(tuple(streak), None) for streak in failed.values() if streak)
 
 
 def _length_ns(outage: Outage, ended_ns: int) -> int:
@@ -116,7 +113,7 @@ def _begin_ns(operation: Operation) -> int:
 
 
 def _end_ns(operation: Operation) -> int:
-    """When it ended; for ever, if nothing ended it."""
+    """Return the completion time, or `FOREVER` if the operation never completed."""
     return FOR_EVER if operation.completed_ns is None else operation.completed_ns
 
 

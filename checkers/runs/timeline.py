@@ -1,9 +1,12 @@
-"""The timeline of one run: when its phases began, which faults were in force where, and when each node was down.
+"""The timeline of a run: when each phase began, when and where faults were active, and when each node was down.
 
-The history tells of phases by the process "phases", and of faults by the process "nemesis": what an event names is hit from
-then on, until the event `undo-...` names it again, or the heal. Who is forsaken stays down. Of a partition it names links,
-each in one direction ("n1>n2"), or sides; whoever is on none of them is on one more. Whether sides are cut in one direction
-only is not told: links in both directions count as hit, those within a side never.
+The history records phases as events of the process "phases", and faults as events of the process "nemesis". A fault
+affects the targets that its event names until a matching `undo-...` event or the heal. A permanently crashed node
+(`forsake`) stays down.
+
+A partition names either directed links ("n1>n2") or sides. Nodes on no side form one more side. The history does not
+record whether sides are cut in one direction only, so links between sides count as cut in both directions. Links within
+a side are never cut.
 """
 
 from __future__ import annotations
@@ -23,28 +26,28 @@ from ...histories.values import Value
 FOR_EVER: Final = 2**63
 
 HALTING: Final = frozenset({"crash", "crash-loop", "pause", "forsake"})
-"""Faults in which a node handles nothing."""
+"""Faults during which a node processes nothing."""
 
 
 class Period(NamedTuple):
-    """A time from one moment to another, both included."""
+    """A closed time interval."""
 
     begin_ns: int
     end_ns: int
 
     def meets(self, begin_ns: int, end_ns: int) -> bool:
-        """Whether it has a moment in common with that time."""
+        """Return whether this period overlaps the closed interval from `begin_ns` to `end_ns`."""
         return self.begin_ns <= end_ns and begin_ns <= self.end_ns
 
 
 def is_during(operation: Operation, times: Iterable[Period]) -> bool:
-    """Whether an operation was under way in one of these times."""
+    """Return whether the operation overlaps any of these periods."""
     end_ns = FOR_EVER if operation.completed_ns is None else operation.completed_ns
     return any(time.meets(operation.invoked_ns or 0, end_ns) for time in times)
 
 
 class InForce(NamedTuple):
-    """A fault at one of those that it hit: a node, a link, or the sides of a partition."""
+    """The period in which a fault is active on one target: a node, a link, or the sides of a partition."""
 
     kind: str
     target: Value
@@ -52,11 +55,11 @@ class InForce(NamedTuple):
 
 
 class Partition(NamedTuple):
-    """A time in which partitions hit the same links.
+    """An interval during which the set of cut links is constant.
 
     Attributes:
-        begin_ns, end_ns: from when to when.
-        links: the links between nodes that they hit, each in one direction.
+        begin_ns, end_ns: The start and end of the interval.
+        links: The cut links, as (sender, receiver) pairs.
     """
 
     begin_ns: int
@@ -64,16 +67,16 @@ class Partition(NamedTuple):
     links: frozenset[tuple[str, str]]
 
     def connected_majority(self, nodes: Sequence[str]) -> tuple[str, ...]:
-        """More than half of the nodes, with no link between them hit; nobody where there is no such set."""
+        """Return a majority of the nodes with no cut link between them, or () if there is none."""
         smallest = len(nodes) // 2 + 1
         return next((found for found in combinations(nodes, smallest) if self._is_connected(found)), ())
 
     def can_talk(self, one: str, other: str) -> bool:
-        """Whether nothing hits the links between the two, in either direction."""
+        """Return whether the link between two nodes works in both directions."""
         return (one, other) not in self.links and (other, one) not in self.links
 
     def is_in_touch(self, node: str, nodes: Sequence[str]) -> bool:
-        """Whether it can talk with so many others that they are more than half with it."""
+        """Return whether the node can communicate directly with a majority, counting itself."""
         return 2 * sum(self.can_talk(node, other) for other in nodes) > len(nodes)
 
     def _is_connected(self, nodes: Collection[str]) -> bool:
@@ -82,46 +85,46 @@ class Partition(NamedTuple):
 
 @dataclass(frozen=True)
 class Timeline:
-    """What happened when in one run; whoever has a history alone asks about `Evidence(history)`."""
+    """The phases, faults and outages of one run. For a history without a trace, pass `Evidence(history)`."""
 
     evidence: Evidence
 
     @cached_property
     def events(self) -> Sequence[Event]:
-        """What the history tells of phases and faults."""
+        """The phase and fault events of the history."""
         return tuple(self.evidence.history.of("nemesis", PHASES))
 
     # --- phases
 
     @cached_property
     def phases(self) -> Mapping[str, Event]:
-        """The events by which phases begin: `heal`, `quiet`, `final`."""
+        """The event that begins each phase: `heal`, `quiet` and `final`."""
         return {event.action: event for event in self.events if event.process == PHASES}
 
     def begin_ns(self, phase: str) -> int | None:
-        """When a phase began, if the history says so."""
+        """Return when a phase began, or None if the history does not record it."""
         return self.phases[phase].time if phase in self.phases else None
 
     @property
     def heal_ns(self) -> int | None:
-        """When all faults ended."""
+        """The time at which all faults ended, or None if the history has no heal phase."""
         return self.begin_ns("heal")
 
     @cached_property
     def changed_ns(self) -> int:
-        """When a node last noted something. A message that changes nothing for long enough will not change anything."""
+        """The time of the last non-transport note. Messages that change nothing for long enough count as idle."""
         return next((note.time for note in reversed(self.evidence.trace) if note.kind not in TRANSPORT), 0)
 
     @cached_property
     def ended_ns(self) -> int:
-        """The last time at which a client saw or a node did anything: the same whether messages were noted or not."""
+        """The time of the last client event or node activity. It does not depend on whether messages were traced."""
         return max(int(self.evidence.history.columns.time.max(initial=0)), self.changed_ns)
 
     # --- faults
 
     @cached_property
     def faults(self) -> Sequence[InForce]:
-        """Every fault at each of those that it hit."""
+        """The active period of every fault on each of its targets."""
         found: list[InForce] = []
         begun: dict[tuple[str, Value], list[int]] = {}
         for event in self.events:
@@ -137,22 +140,22 @@ class Timeline:
                 continue
             for place in places:
                 since = begun.pop(place, [])
-                if kind not in {"heal", "crash"}:  # who starts again is up, however often it was to crash
+                if kind not in {"heal", "crash"}:  # one restart ends all overlapping crashes of a node
                     since, begun[place] = since[:1], since[1:]
                 found += [InForce(*place, Period(began_ns, now_ns)) for began_ns in since]
         return found + [InForce(*place, Period(since_ns, FOR_EVER)) for place in begun for since_ns in begun[place]]
 
     @property
     def forsaken(self) -> frozenset[Value]:
-        """The nodes that are dead for ever."""
+        """The nodes that crashed permanently."""
         return frozenset(fault.target for fault in self.faults if fault.kind == "forsake")
 
     def partitions(self, nodes: Collection[str], *, naming: str = "") -> Iterator[Partition]:
-        """The times in which partitions hit links between these nodes; one that nothing ends lasts beyond the record.
+        """Yield the intervals in which links between these nodes are cut. An unhealed partition outlasts the history.
 
         Args:
-            nodes: whose links count.
-            naming: only partitions that name this one count, if given.
+            nodes: The nodes whose links are considered.
+            naming: If given, consider only partitions that name this node or client.
         """
         hits = [
             InForce(kind, target, Period(time.begin_ns, min(time.end_ns, self.ended_ns + 1)))
@@ -173,7 +176,7 @@ class Timeline:
 
     @cached_property
     def halted(self) -> Mapping[str, Sequence[Period]]:
-        """When a fault kept each node from handling anything, as the history tells it."""
+        """The periods in which a fault halted each node, according to the history."""
         found: dict[str, list[Period]] = defaultdict(list)
         for fault in self.faults:
             if fault.kind in HALTING and isinstance(fault.target, str):
@@ -182,7 +185,7 @@ class Timeline:
 
     @cached_property
     def down(self) -> Mapping[str, Sequence[Period]]:
-        """When each node was down, as the trace tells it: from a crash until it started again."""
+        """The periods from each crash of a node to its restart, according to the trace."""
         found: dict[str, list[Period]] = defaultdict(list)
         for note in self.evidence.trace.of_kind(*LIFECYCLE):
             times = found[note.node]
@@ -194,7 +197,7 @@ class Timeline:
         return found
 
     def most_down(self, until_ns: int) -> int:
-        """How many nodes were down at the same time, at most, until then."""
+        """Return the largest number of nodes that were down simultaneously, up to `until_ns`."""
         down: set[str] = set()
         most = 0
         for note in self.evidence.trace.of_kind(*LIFECYCLE):
@@ -204,12 +207,12 @@ class Timeline:
         return most
 
     def is_dead(self, node: str) -> bool:
-        """Whether a node has been down since the heal or before, for ever."""
+        """Return whether the node was down at the heal and never restarted."""
         return any(time.begin_ns <= (self.heal_ns or 0) and time.end_ns == FOR_EVER for time in self.down[node])
 
 
 def named_by(target: Value) -> set[str]:
-    """Who is on the sides of a partition, or at the ends of its link."""
+    """Return the names on the sides of a partition or at the ends of its link."""
     if isinstance(target, str):
         return set(target.split(">"))
     sides = target if isinstance(target, tuple) else ()
@@ -217,14 +220,14 @@ def named_by(target: Value) -> set[str]:
 
 
 def _targets(value: Value | Missing) -> Sequence[Value]:
-    """What a fault of this value hits: each name or link that it lists, or whatever else it says."""
+    """Return the targets of a fault event: each name or link in a list, or else the value itself."""
     if isinstance(value, Missing):
         return (None,)
     return value if isinstance(value, tuple) and value and all(isinstance(name, str) for name in value) else (value,)
 
 
 def _links(target: Value, nodes: Collection[str]) -> Iterable[tuple[str, str]]:
-    """The links between nodes that a partition hits."""
+    """Return the links between `nodes` that a partition cuts."""
     if isinstance(target, str):
         sender, _, receiver = target.partition(">")
         return [(sender, receiver)] if sender in nodes and receiver in nodes else []

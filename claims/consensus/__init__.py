@@ -1,1 +1,1 @@
-"""What the guide says about consensus."""
+"""Claims about consensus: Raft, single-decree Paxos and Multi-Paxos."""

@@ -1,4 +1,4 @@
-"""Claims about Multi-Paxos with its key-value store."""
+"""Claims about Multi-Paxos and the key-value store built on it."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ from .risks import (
 )
 
 SETTINGS: Final = {**LOG_SETTINGS, "snapshot_every": 1000, "recovery_ns": 4 * SECOND}
-"""As those of Raft. Recovery outlasts every bound."""
+"""Default settings, with the same timeouts as Raft. The recovery phase is longer than every liveness bound."""
 
 
 def snapshot_every(rng: Rng) -> int:
-    """Often enough that followers fall behind the log, and never, so that nothing but the log counts."""
+    """Draw a snapshot interval: short enough that followers need snapshots, or so long that only the log is used."""
     return rng.choice((5, 20, 1000))
 
 
@@ -64,7 +64,7 @@ SYSTEM: Final = System(
 
 
 trials: Final = partial(Trials, system="multipaxos", workload="key-value", faults="storm")
-"""All claims about Multi-Paxos share their runs."""
+"""The default trials. All Multi-Paxos claims share their runs."""
 
 
 GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
@@ -75,60 +75,62 @@ _claim: Final = partial(Claim, chapter="consensus", variants=("reference",))
 CLAIMS: Final = (
     _claim(
         id="multipaxos.agreement",
-        statement="No slot is decided, or applied, with two different commands.",
+        statement="Agreement: no two different commands are decided or applied in the same slot.",
         source=f"{SIMPLE}, 3; {GUIDE}",
         by=trials(Agreement()),
         antecedent=leader_changes,
     ),
     _claim(
-        id="multipaxos.validity",
+        id="Validity: every decided command was proposed or is a no-op.",
         statement="Only a command that was proposed, or a no-op, is decided.",
         source=f"{SIMPLE}, 2.1 and 3",
         by=trials(Validity()),
     ),
     _claim(
         id="multipaxos.promises_kept",
-        statement="An acceptor accepts nothing below what it has promised, and its promises never go back, across restarts.",
+        statement="An acceptor never accepts a ballot below its promise, and its promise never decreases, even across "
+        "restarts.",
         source=f"{SIMPLE}, 2.2, P1a, and 2.5",
         by=trials(PromisesKept()),
         antecedent=crashes_of_acceptors,
     ),
     _claim(
         id="multipaxos.one_value_per_ballot",
-        statement="In a slot, at one ballot only one command is accepted.",
+        statement="At most one command is accepted per slot and ballot.",
         source="Lamport, The Part-Time Parliament, B1",
         by=trials(OneValuePerBallot()),
         antecedent=leader_changes,
     ),
     _claim(
         id="multipaxos.chosen_by_quorum",
-        statement="What is decided for a slot was accepted by a majority at one ballot.",
+        statement="A command decided in a slot was accepted by a majority in a single ballot.",
         source=f"{SIMPLE}, 2.2",
         by=trials(ChosenByQuorum()),
     ),
     _claim(
         id="multipaxos.chosen_stays",
-        statement="Once a command is chosen for a slot, every higher ballot that is accepted there has that command.",
+        statement="Once a command is chosen in a slot, every higher ballot accepted in that slot has the same command.",
         source=f"{SIMPLE}, 2.2, P2a and P2c",
         by=trials(ChosenStays()),
         antecedent=leader_changes,
     ),
     _claim(
         id="multipaxos.refines",
-        statement="What the nodes promise, accept, decide and apply is a run of Multi-Paxos, as it is specified.",
+        statement="Refinement: the trace of promises, accepts, decisions and applied commands is a behavior of the "
+        "Multi-Paxos specification.",
         source=f"{SIMPLE}, 2.2 and 3",
         by=trials(Refines(MULTI_PAXOS)),
     ),
     _claim(
         id="multipaxos.linearizable",
-        statement="The store is linearizable.",
+        statement="The Multi-Paxos key-value store is linearizable.",
         source=f"{SIMPLE}, 3: 'the servers execute the same sequence of commands'",
         by=trials(on_history(Linearizable(KeyValue()))),
         antecedent=leader_changes,
     ),
     _claim(
         id="multipaxos.durable",
-        statement="Each acknowledged command is on a majority of synced disks, and no restart loses it.",
+        statement="Durability: every acknowledged command is synced to disk on a majority and survives restarts.",
         source=f"{SIMPLE}, 2.5",
         by=trials(DecreesDurable()),
         antecedent=crashes_after_acknowledgement,
@@ -143,9 +145,9 @@ CLAIMS: Final = (
     _claim(
         id="multipaxos.available_with_majority",
         kind="eventually",
-        statement="Once a majority is up and connected, operations complete.",
+        statement="Liveness: operations complete once a majority is up and connected.",
         source=f"{SIMPLE}, 2.4 and 3; {GUIDE}",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
-        bound="20 largest election timeouts and a client timeout after the heal",
+        bound="20 maximum election timeouts plus one client timeout after the heal",
     ),
 )

@@ -33,43 +33,43 @@ SETTINGS: Final = {
     "retry_ns": 100 * MS,
     "recovery_ns": 4 * SECOND,
 }
-"""Recovery outlasts every bound."""
+"""Default settings. The recovery phase is longer than every liveness bound."""
 
 
 def back_off_ns(rng: Rng) -> int:
-    """The shorter it is, the more often proposers overtake each other."""
+    """Draw the backoff. The shorter it is, the more often proposers preempt each other."""
     return rng.choice((1, 3, 10)) * MS
 
 
 RUSH_NS: Final = 20 * MS
-"""How close together the clients make their first proposals."""
+"""The window in which all clients make their first proposal."""
 
 
 def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """Clients propose values, all of them different, and ask what was chosen.
+    """Plan a workload in which clients propose distinct values and ask which value was chosen.
 
-    There is one decision in a run, so the first proposals come at any moment of the storm, when faults act, and within
-    `RUSH_NS`; or, in some runs, there are none in the storm. After the heal all proposals go to one node. At the end each
-    node is asked. Nothing has to be answered: what is at risk without an answer, the antecedents of claims say.
+    A run has only one decision, so the first proposals start at a random time in the fault phase, all within
+    `BURST_NS`. Some runs have none in that phase. After the heal, all proposals go to one node, and at the end every
+    node is queried. No operation is required to complete: each claim's antecedent decides whether a run counts.
     """
     weights = {"propose": 1.0, "learn": rng.choice(RARELY_TO_OFTEN)}
     proposer = rng.choice(stage.nodes)
     opening_ns = stage.begin_ns + rng.below((stage.heal_ns - stage.begin_ns) * 3 // 4)
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        asked = [(opening_ns + rng.below(RUSH_NS), "propose", rng.choice(stage.nodes))]
+        requests = [(opening_ns + rng.below(RUSH_NS), "propose", rng.choice(stage.nodes))]
         times = spread(rng, stage.intensity, opening_ns, stage.heal_ns)
-        asked += [(at_ns, drawn(rng, weights), rng.choice(stage.nodes)) for at_ns in times]
+        requests += [(at_ns, drawn(rng, weights), rng.choice(stage.nodes)) for at_ns in times]
         late = spread(rng, 1, stage.heal_ns, stage.quiet_ns)
-        asked += [(at_ns, "propose", proposer) for at_ns in late]
-        for at_ns, action, node in asked:
+        requests += [(at_ns, "propose", proposer) for at_ns in late]
+        for at_ns, action, node in requests:
             value = len(planned) + 1 if action == "propose" else None
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=value, node=node))
     return [*planned, *final_reads(stage, (None,), "learn")]
 
 
 def duel(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """Two clients propose at two nodes, at the same time, and nothing else happens."""
+    """Plan two simultaneous proposals at two different nodes, and no other operations."""
     rivals = rng.shuffled(stage.nodes)[:2]
     return [
         PlannedOperation(client=number, at_ns=stage.begin_ns, action="propose", argument=number + 1, node=node)
@@ -89,7 +89,10 @@ BUDGET: Final = Budget(
     crashed_max="all",
     torn=True,
 )
-"""What Paxos survives, and Multi-Paxos: everything but a disk that loses what it has synced. No node reads a wall clock."""
+"""The fault budget of Paxos and Multi-Paxos.
+
+It excludes the loss of synced data. Wall-clock faults are omitted because no node reads a wall clock.
+"""
 
 SYSTEM: Final = System(
     name="paxos",
@@ -114,55 +117,55 @@ SYSTEM: Final = System(
 
 
 def ballots(evidence: Evidence) -> list[Note]:
-    """The promise that each proposer gave itself, ballot by ballot."""
+    """Return one note per ballot: the promise that its proposer made to itself."""
     return [note for note in evidence.trace.of_kind("promised") if ballot_of(note)[1] == note.node]
 
 
 def rivals(evidence: Evidence) -> int:
-    """How many nodes began a ballot, besides one."""
+    """Count the nodes that started a ballot, other than the first."""
     return max(0, len({note.node for note in ballots(evidence)}) - 1)
 
 
 def ballots_after_decision(evidence: Evidence) -> int:
-    """How many ballots were begun when somebody knew what is chosen."""
+    """Count the ballots started after some node learned the chosen value."""
     decided = evidence.trace.of_kind("decided")
     return sum(note.time > decided[0].time for note in ballots(evidence)) if decided else 0
 
 
 def ballots_after_heal(evidence: Evidence) -> int:
-    """How many ballots were begun after the heal: until then nothing was chosen, or the proposer did not know what."""
+    """Count the ballots started after the heal, whose proposers had not yet learned a chosen value."""
     healed = Timeline(evidence).heal_ns
     return 0 if healed is None else sum(note.time >= healed for note in ballots(evidence))
 
 
 def crashes_of_acceptors(evidence: Evidence) -> int:
-    """How often a node crashed that had promised something."""
-    bound: set[str] = set()
+    """Count the crashes of nodes that had made a promise."""
+    promised: set[str] = set()
     count = 0
     for note in evidence.trace:
         if note.kind == "promised":
-            bound.add(note.node)
-        count += note.kind == "crash" and note.node in bound
+            promised.add(note.node)
+        count += note.kind == "crash" and note.node in promised
     return count
 
 
 def bound_ns(evidence: Evidence) -> int:
-    """15 of the longest back-offs, and a client timeout."""
+    """Return the termination bound: 15 maximum backoffs plus one client timeout."""
     return 15 * attempt_ns(evidence) + client_timeout_ns(evidence)
 
 
 def attempt_ns(evidence: Evidence) -> int:
-    """The longest back-off: after it, something happens at a proposer that has not given up."""
+    """Return the maximum backoff, which is the longest that an active proposer stays idle."""
     return setting(evidence, "back_off_max_ns")
 
 
 def is_proposal(operation: Operation, _evidence: Evidence) -> bool:
-    """Only a proposal is owed a decision."""
+    """Return whether the operation is a proposal. Only proposals are required to terminate."""
     return operation.action == "propose"
 
 
 trials: Final = partial(Trials, system="paxos", workload="decree", faults="storm")
-"""All claims but the duel share their runs."""
+"""The default trials. All Paxos claims except `paxos.duel` share their runs."""
 
 
 GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
@@ -173,46 +176,47 @@ _claim: Final = partial(Claim, chapter="consensus", variants=("reference",))
 CLAIMS: Final = (
     _claim(
         id="paxos.agreement",
-        statement="No two nodes decide different values.",
+        statement="Agreement: no two nodes decide different values.",
         source=f"{SIMPLE}, 2.1: 'only a single value is chosen'; {GUIDE}",
         by=trials(Agreement()),
         antecedent=rivals,
     ),
     _claim(
         id="paxos.validity",
-        statement="Only a value that was proposed is decided.",
+        statement="Validity: every decided value was proposed.",
         source=f"{SIMPLE}, 2.1; {GUIDE}",
         by=trials(Validity()),
     ),
     _claim(
         id="paxos.one_answer",
-        statement="All clients that are told a value are told the same, and somebody proposed it.",
+        statement="All clients that learn a value learn the same one, and it was proposed.",
         source=f"{SIMPLE}, 2.1 and 2.3",
         by=trials(on_history(OneAnswer())),
     ),
     _claim(
         id="paxos.promises_kept",
-        statement="An acceptor accepts nothing below what it has promised, and its promises never go back, across restarts.",
+        statement="An acceptor never accepts a ballot below its promise, and its promise never decreases, even across "
+        "restarts.",
         source=f"{SIMPLE}, 2.2, P1a, and 2.5",
         by=trials(PromisesKept()),
         antecedent=crashes_of_acceptors,
     ),
     _claim(
         id="paxos.one_value_per_ballot",
-        statement="At one ballot only one value is accepted.",
+        statement="At most one value is accepted per ballot.",
         source="Lamport, The Part-Time Parliament, B1; Paxos Made Simple, 2.2",
         by=trials(OneValuePerBallot()),
         antecedent=rivals,
     ),
     _claim(
         id="paxos.chosen_by_quorum",
-        statement="What is decided was accepted by a majority at one ballot.",
+        statement="A decided value was accepted by a majority in a single ballot.",
         source=f"{SIMPLE}, 2.2",
         by=trials(ChosenByQuorum()),
     ),
     _claim(
         id="paxos.chosen_stays",
-        statement="Once a value is chosen, every higher ballot that is accepted has that value.",
+        statement="Once a value is chosen, every higher ballot that is accepted has the same value.",
         source=f"{SIMPLE}, 2.2, P2a and P2c",
         by=trials(ChosenStays()),
         antecedent=ballots_after_decision,
@@ -220,16 +224,17 @@ CLAIMS: Final = (
     _claim(
         id="paxos.terminates",
         kind="eventually",
-        statement="Once a majority is up and connected, whoever proposes learns what is chosen, if all propose at one node.",
+        statement="Termination: with a single proposer and a majority up and connected, every client that proposes "
+        "learns the chosen value.",
         source=f"{SIMPLE}, 2.4; {GUIDE}",
         by=trials(Progress(bound=bound_ns, period=attempt_ns, counts=is_proposal)),
         antecedent=ballots_after_heal,
-        bound="15 longest back-offs and a client timeout after the heal",
+        bound="15 maximum backoffs plus one client timeout after the heal",
     ),
     _claim(
         id="paxos.duel",
         kind="sometimes",
-        statement="Without a back-off, two proposers can keep each other from deciding for as long as the run lasts.",
+        statement="Dueling proposers: without backoff, two proposers can preempt each other for the whole run.",
         source=f"{SIMPLE}, 2.4: 'two proposers each keep issuing a sequence of proposals'",
         by=trials(
             DecidesAmongRivals(), workload="duel", faults="calm", settings={"back_off": False, "retry_ns": 100 * SECOND}

@@ -1,4 +1,4 @@
-"""Claims about Raft with its key-value store: the reference, and the guide's code as written."""
+"""Claims about the Raft key-value store, for the reference implementation and the guide's code."""
 
 from __future__ import annotations
 
@@ -63,15 +63,18 @@ SETTINGS: Final = {
     "check_quorum": True,
     "recovery_ns": 4 * SECOND,
 }
-"""A third of the guide's times, so that a run of a few seconds holds many elections. Recovery outlasts every bound."""
+"""Default settings. Timeouts are a third of the guide's, so that a run of a few seconds has many elections.
+
+The recovery phase is longer than every liveness bound.
+"""
 
 
 BEYOND: Final = frozenset({"rot", "clock-offset", "clock-step", "clock-strobe"})
-"""What is durable is to stay as it is; and no node reads a wall clock, so that nothing could happen to it."""
+"""Faults outside the fault budget. Raft assumes that synced data stays intact, and no node reads a wall clock."""
 
 
 def election_max_ns(rng: Rng) -> int:
-    """With timeouts that lie close together several nodes stand for election at once, again and again."""
+    """Draw the maximum election timeout. A narrow timeout range causes repeated split votes."""
     return rng.choice((70, 85, 100)) * MS
 
 
@@ -107,7 +110,7 @@ SYSTEM: Final = System(
 
 
 trials: Final = partial(Trials, system="raft-kv", workload="key-value", faults="storm")
-"""All claims about Raft share their runs."""
+"""The default trials. Raft claims share their runs unless they override the faults or settings."""
 
 
 SAFE: Final = all_of(
@@ -125,51 +128,51 @@ SAFE: Final = all_of(
     AtMostOnce(),
     on_history(Linearizable(KeyValue())),
 )
-"""Safety and linearizability: all that holds whatever happens to the cluster."""
+"""All safety properties and linearizability, which must hold under any faults."""
 
 MEMBERSHIP: Final = "loss,delay,partition,crash,join,leave,wipe,rollback"
-"""Changes of who is a member, and what makes them hard."""
+"""Membership changes, combined with the faults that make them difficult."""
 
 HASTY: Final = {"election_min_ns": 10 * MS, "election_max_ns": 20 * MS, "heartbeat_ns": 4 * MS}
-"""Election timeouts that are shorter than messages take when they are late. No timeout is longer than any delay."""
+"""Election timeouts shorter than a delayed message takes. This models asynchrony, where any timeout can be exceeded."""
 
 
 def is_write(operation: Operation) -> bool:
-    """Only a write needs a decision."""
+    """Return whether the operation is a write. Only writes need a decision."""
     return operation.action in WRITES
 
 
 GUIDE: Final = "guide, 2, Consensus Algorithms"
 RAFT: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"
-BOUND: Final = "20 largest election timeouts and a client timeout after the heal"
+BOUND: Final = "20 maximum election timeouts plus one client timeout after the heal"
 
 _claim: Final = partial(Claim, chapter="consensus")
 
 CLAIMS: Final = (
     _claim(
         id="consensus.agreement",
-        statement="All nodes agree on the same value.",
+        statement="Agreement: no two nodes of the Raft store decide different values for the same log index.",
         source=f"{GUIDE}: 'Safety: all nodes agree on the same value'",
         by=trials(Agreement()),
     ),
     _claim(
         id="consensus.validity",
-        statement="A decided value was proposed.",
+        statement="Validity: every value that the Raft store decides was proposed.",
         source="part of every definition of consensus; the guide leaves it out",
         by=trials(Validity()),
     ),
     _claim(
         id="consensus.decides",
         kind="eventually",
-        statement="Eventually a decision is made, once a majority is up and connected.",
+        statement="Termination: the Raft store decides a value once a majority is up and connected.",
         source=f"{GUIDE}: 'Liveness: eventually, a decision is made'",
         by=trials(Decides(bound=consensus_bound_ns, period=longest_election_ns, asks=is_write)),
-        bound="20 largest election timeouts and a client timeout after the first write since the heal",
+        bound="20 maximum election timeouts plus one client timeout after the first write that follows the heal",
     ),
     _claim(
         id="consensus.may_not_decide",
         kind="sometimes",
-        statement="While messages are late, no decision may be made, although none is lost and at most one node is down.",
+        statement="Message delays alone can prevent a decision, with no message lost and at most one node down (FLP).",
         source="Fischer, Lynch and Paterson, Impossibility of Distributed Consensus with One Faulty Process; the guide does "
         "not say it",
         by=trials(
@@ -181,7 +184,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.election_safety",
-        statement="A term has at most one leader.",
+        statement="Election safety: at most one leader is elected in a term.",
         source=f"{RAFT}, figure 3 and 5.2",
         by=trials(ElectionSafety()),
         antecedent=elections,
@@ -192,7 +195,8 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.refines",
-        statement="What the nodes do with votes, logs, snapshots and members is a run of Raft, as it is specified.",
+        statement="Refinement: the trace of votes, log changes, snapshots and membership changes is a behavior of the "
+        "Raft specification.",
         source=f"{RAFT}, 5 to 7",
         by=trials(Refines(RAFT_LOG)),
         antecedent=elections,
@@ -200,7 +204,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.leader_append_only",
-        statement="A leader never overwrites or deletes entries in its log.",
+        statement="Leader append-only: a leader never overwrites or deletes entries in its log.",
         source=f"{RAFT}, figure 3 and 5.3",
         by=trials(LeaderAppendOnly()),
         antecedent=leader_changes,
@@ -208,7 +212,8 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.log_matching",
-        statement="Two logs with an entry of the same index and term are the same up to that entry.",
+        statement="Log matching: if two logs have an entry with the same index and term, they are identical up to "
+        "that index.",
         source=f"{RAFT}, figure 3 and 5.3",
         by=trials(LogMatching()),
         antecedent=leader_changes,
@@ -216,7 +221,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.leader_completeness",
-        statement="A committed entry is in the log of the leader of every later term.",
+        statement="Leader completeness: a committed entry is in the log of the leader of every later term.",
         source=f"{RAFT}, figure 3 and 5.4",
         by=trials(LeaderCompleteness()),
         antecedent=elections_after_commit,
@@ -224,21 +229,21 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.state_machine_safety",
-        statement="No two nodes apply different commands at one index.",
+        statement="State machine safety: no two nodes apply different commands at the same index.",
         source=f"{RAFT}, figure 3 and 5.4.3",
         by=trials(StateMachineSafety()),
         killers=("applies-before-commit",),
     ),
     _claim(
         id="raft.apply_in_order",
-        statement="Each node applies entries in ascending order, without gaps, each index once.",
+        statement="Each node applies entries in index order, without gaps or repeats.",
         source=f"{RAFT}, figure 2 and 5.3; the guide does not say it",
         by=trials(AppliesInOrder()),
         killers=("applies-twice",),
     ),
     _claim(
         id="raft.linearizable",
-        statement="The store is linearizable.",
+        statement="The Raft key-value store is linearizable.",
         source=f"{GUIDE}: 'getting all nodes to agree on a single value'; {RAFT}, 8",
         by=trials(on_history(Linearizable(KeyValue()))),
         killers=(
@@ -249,7 +254,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.durable",
-        statement="Each acknowledged entry is on a majority of synced disks, and no restart loses it.",
+        statement="Durability: every acknowledged entry is synced to disk on a majority and survives restarts.",
         source=f"{RAFT}, figure 2 and 5.3",
         by=trials(Durable()),
         antecedent=crashes_after_acknowledgement,
@@ -257,7 +262,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.leader_only_writes",
-        statement="Every acknowledged write was acknowledged by the one leader of its entry's term.",
+        statement="A write is acknowledged only by the unique leader of its entry's term.",
         source=f"{GUIDE}, `Set`: 'Only leader can accept writes'",
         by=trials(EntitledAnswers()),
         antecedent=writes_elsewhere,
@@ -266,7 +271,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.reelection",
         kind="eventually",
-        statement="A leader is selected when the current leader fails.",
+        statement="After the leader fails, a new leader is elected.",
         source=f"{GUIDE}: 'Leader Election: Select a leader when current leader fails'",
         by=trials(Reelection(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=leader_crashes,
@@ -276,8 +281,8 @@ CLAIMS: Final = (
     _claim(
         id="raft.available_with_majority",
         kind="eventually",
-        statement="With a majority pairwise connected, and every other node cut from all of it or connected to all of it, "
-        "operations complete.",
+        statement="Liveness: operations complete if a majority is fully connected and every other node is connected "
+        "to all of that majority or to none of it.",
         source=f"{GUIDE}: 'even in the presence of failures'; {RAFT}, 5.6",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
         bound=BOUND,
@@ -286,7 +291,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.catches_up",
         kind="eventually",
-        statement="After the heal every living member comes to know all that was committed.",
+        statement="After the heal, every live member learns all committed entries.",
         source=f"{RAFT}, 5.3 and 7; the guide does not say it",
         by=trials(CatchesUp(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=behind_at_heal,
@@ -305,7 +310,7 @@ CLAIMS: Final = (
     _claim(
         id="raft.partial_connectivity",
         kind="sometimes",
-        statement="Without pre-vote and check-quorum, a partially connected cluster gets no stable leader.",
+        statement="Without PreVote and CheckQuorum, a partial partition can prevent a stable leader.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 4.2.3 and 9.6; the guide does not say it",
         by=trials(
             LedThroughCuts(timeout=longest_election_ns),
@@ -316,7 +321,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.membership",
-        statement="Safety and linearizability hold while single servers join and leave.",
+        statement="Safety and linearizability hold under single-server membership changes.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 4.1; the guide does not say it",
         by=trials(SAFE, faults=MEMBERSHIP),
         antecedent=changes_under_faults,
@@ -325,7 +330,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="raft.snapshots",
-        statement="Safety and linearizability hold through snapshots and log compaction.",
+        statement="Safety and linearizability hold under snapshots and log compaction.",
         source=f"{RAFT}, 7; the guide does not say it",
         by=trials(SAFE, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
         antecedent=installed_snapshots,

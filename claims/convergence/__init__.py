@@ -1,1 +1,1 @@
-"""What the guide says about eventual consistency."""
+"""Claims about eventual consistency: causal broadcast and CRDTs."""

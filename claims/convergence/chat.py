@@ -1,4 +1,4 @@
-"""Claims about the chat: the reference with causal delivery, and the guide's code as written."""
+"""Claims about the chat system, for the reference implementation (causal broadcast) and the guide's code."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ POSTS: Final = ("send", "reply")
 
 ANTI_ENTROPY_NS: Final = 100 * MS
 RECOVERY_NS: Final = 4 * SECOND
-"""From the heal to the quiet: longer than a message has time to be delivered, and than it takes to see that nothing moves."""
+"""Time from the heal to the quiet phase. It exceeds the delivery bound and the time needed to detect a stuck run."""
 
 
 def conversation(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """People at their nodes post messages, answer what they have read, and read.
+    """Plan a workload in which clients post messages, reply to messages they have read, and read.
 
-    Every text is unique. A client stays with its node; at the end each node is read once.
+    Message texts are unique. Each client is pinned to one node, and every node is read once at the end.
     """
     weights = {"send": 1.0, "read": 1.0, "reply": rng.choice(RARELY_TO_OFTEN)}
     homes = rng.shuffled(stage.nodes)
@@ -49,9 +49,9 @@ def conversation(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     for client in range(stage.clients):
         home = homes[client % len(homes)]
         times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
-        asked = [(at_ns, drawn(rng, weights)) for at_ns in times]
-        asked += [(at_ns, "send") for at_ns in spread(rng, 1, stage.heal_ns, soon_ns)]
-        for at_ns, action in asked:
+        requests = [(at_ns, drawn(rng, weights)) for at_ns in times]
+        requests += [(at_ns, "send") for at_ns in spread(rng, 1, stage.heal_ns, soon_ns)]
+        for at_ns, action in requests:
             text = f"m{len(planned) + 1}" if action in POSTS else None
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=text, node=home))
     return [*planned, *final_reads(stage, (None,), "read")]
@@ -96,20 +96,20 @@ SYSTEM: Final = System(
 
 
 def delivered(evidence: Evidence) -> Verdict:
-    """Delivered within ten periods of anti-entropy and four of the largest delays."""
+    """Check that every message is delivered within 10 anti-entropy periods plus 4 maximum message delays."""
     settings: Any = evidence.history.header.extra.get("settings") or {}
     period_ns = settings.get("anti_entropy_ns", ANTI_ENTROPY_NS)
-    judge = Delivered(bound_ns=10 * period_ns + 4 * DELAY_MAX_NS, still_ns=3 * period_ns + DELAY_MAX_NS, adds=POSTS)
-    return judge(evidence)
+    checker = Delivered(bound_ns=10 * period_ns + 4 * DELAY_MAX_NS, still_ns=3 * period_ns + DELAY_MAX_NS, adds=POSTS)
+    return checker(evidence)
 
 
 def missing(evidence: Evidence) -> int:
-    """How much was still to be delivered when the network healed."""
+    """Count the deliveries still outstanding at the heal."""
     return missing_at_heal(evidence, POSTS)
 
 
 trials: Final = partial(Trials, system="chat", workload="conversation", faults="storm")
-"""All claims about the chat share their runs."""
+"""The default trials. All chat claims share their runs."""
 
 
 GUIDE: Final = "guide, 5, Vector Clocks"
@@ -120,14 +120,15 @@ _claim: Final = partial(Claim, chapter="convergence")
 CLAIMS: Final = (
     _claim(
         id="chat.clock_condition",
-        statement="Vector clocks track causality: a message happened before another exactly when its clock is less.",
+        statement="Strong clock condition: the chat's vector clock of one message is less than that of another if and "
+        "only if the first happened before the second.",
         source=f"{GUIDE}: 'Vector clocks are used to track causality in distributed systems'",
         by=trials(on_trace(ClockCondition())),
         antecedent=caused_messages,
     ),
     _claim(
         id="chat.causal_order",
-        statement="No node shows a reply before what it answers, nor any message before one that happened before it.",
+        statement="Causal delivery: no node delivers a message, such as a reply, before one that happened before it.",
         source=f"{CAUSAL}, section 2; the guide does not say it",
         by=trials(on_trace(CausallyDelivered())),
         antecedent=overtaking_arrivals,
@@ -135,29 +136,29 @@ CLAIMS: Final = (
     _claim(
         id="chat.delivered",
         kind="eventually",
-        statement="Every node shows every acknowledged message.",
+        statement="Eventual delivery: every node delivers every acknowledged message.",
         source="guide, 5, What is Eventual Consistency: 'the system will eventually become consistent'",
         by=trials(delivered),
         antecedent=missing,
-        bound="10 periods of anti-entropy and 4 of the largest delays after the heal",
+        bound="10 anti-entropy periods plus 4 maximum message delays after the heal",
     ),
     _claim(
         id="chat.concurrent_order",
         kind="sometimes",
-        statement="Two nodes show concurrent messages in different orders.",
+        statement="Two nodes can deliver concurrent messages in different orders.",
         source=f"{CAUSAL}, section 2: causal order leaves concurrent messages unordered; the guide does not say it",
         by=trials(on_trace(OneOrder())),
     ),
     _claim(
         id="chat.no_duplicates",
-        statement="Each message is shown once.",
+        statement="No duplication: a read returns each message at most once.",
         source="what readers expect of a chat; the guide does not say it",
         by=trials(on_history(DuplicateFree(adds=POSTS, read="read"))),
         antecedent=copies,
     ),
     _claim(
         id="chat.refines",
-        statement="What the nodes post and deliver is a run of causal broadcast, as it is specified.",
+        statement="Refinement: the trace of posts and deliveries is a behavior of the causal broadcast specification.",
         source=f"{CAUSAL}, section 5.1; the guide does not say it",
         by=trials(Refines(CAUSAL_BROADCAST)),
         antecedent=caused_messages,

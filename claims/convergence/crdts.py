@@ -1,4 +1,4 @@
-"""Claims about conflict-free replicated data types: ten types, each with three kinds of delivery, and the same four claims."""
+"""Claims about CRDTs: four claims for each of ten data types, under state-, delta- and operation-based replication."""
 
 from __future__ import annotations
 
@@ -33,18 +33,21 @@ from ..parameters import USUAL_FAULTS
 from .risks import concurrent_updates, updates_missing_at_heal
 
 Change: TypeAlias = tuple[str, Value, Value]
-"""Action, key and argument."""
+"""An update as (action, key, argument)."""
 
 UPDATES: Final = ("add", "write", "put", "insert", "remove", "delete")
-"""All actions but reads. Every data type has one of the first four."""
+"""All update actions. Every data type supports one of the first four."""
 
 ANTI_ENTROPY_NS: Final = 200 * MS
 BOUND_NS: Final = 5 * ANTI_ENTROPY_NS + 2 * DELAY_MAX_NS
-"""By then each replica has asked each of the others, and has the answer."""
+"""The delivery bound: enough time for each replica to complete an anti-entropy exchange with every other."""
 
 
 def change(of: str, rng: Rng, number: int) -> Change:
-    """An update for that data type; the number is unique. There are few elements, keys and places, so that updates meet."""
+    """Draw an update for the data type `of`, using the unique `number` as its value.
+
+    Elements, keys and positions come from small sets, so that updates conflict.
+    """
     action = rng.choice(("add", "add", "remove"))
     match of:
         case "g-counter":
@@ -63,14 +66,15 @@ def change(of: str, rng: Rng, number: int) -> Change:
 
 
 RUSH_NS: Final = 20 * MS
-"""How close together the operations of a round are."""
+"""The window that contains all operations of one round."""
 
 
 def rounds(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """The users of one object update or read it in rounds, all at about the same time, each at a replica of their own.
+    """Plan rounds in which all clients update or read one object at about the same time, each at its own replica.
 
-    The last round comes just before the heal. At the end each replica is read. One in six of the operations that a client may invoke is enough to
-    show what there is to see; none has to complete, but the updates that every object needs are never left out.
+    The last round is just before the heal, and every replica is read at the end. A sixth of the usual number of
+    operations is enough to expose bugs. No operation is required to complete, but the basic updates of each data type
+    are never left out.
     """
     homes = rng.shuffled(stage.nodes)
     last_ns = stage.heal_ns - RUSH_NS
@@ -113,12 +117,12 @@ SYSTEM: Final = System(
 
 
 def hosted(evidence: Evidence) -> type[DataType]:
-    """The data type whose states a run had: that of its replicas, which a mutant may have changed."""
+    """Return the data type that the replicas used in this run, which a mutant may have replaced."""
     header = evidence.history.header
-    told: Any = header.extra
-    replica: Any = SYSTEM.variant(str(header.variant), told.get("mutants", ())).nodes
-    of: type[DataType] = replica.types[told["settings"]["type"]]
-    return of
+    extra: Any = header.extra
+    replica: Any = SYSTEM.variant(str(header.variant), extra.get("mutants", ())).nodes
+    data_type: type[DataType] = replica.types[extra["settings"]["type"]]
+    return data_type
 
 
 STUDY: Final = "Shapiro and others, A comprehensive study of convergent and commutative replicated data types"
@@ -128,14 +132,14 @@ GUIDE: Final = "guide, 5, takeaways: 'conflict-free replicated data types'"
 
 
 class Type(NamedTuple):
-    """What is said about one data type.
+    """The specification of one CRDT, from which its claims are generated.
 
     Attributes:
-        name: as people write it.
-        shows: what a replica shows of the updates that it has taken in.
-        specification: decides that.
-        killers: the mutants that it must refute.
-        source: who says so.
+        name: The conventional name, such as "OR-set".
+        shows: What a read returns, as a phrase for the claim's statement.
+        specification: The checker for those read semantics.
+        killers: The mutants that the semantics claim must refute.
+        source: The paper that defines the data type.
     """
 
     name: str
@@ -145,24 +149,24 @@ class Type(NamedTuple):
     source: str = STUDY
 
 
-LATEST: Final = "the value with the latest timestamp, and a new one is later than all that its replica had seen"
-CURRENT: Final = "the values that no later update had observed"
+LATEST: Final = "the value with the largest timestamp; a new timestamp exceeds all that its replica has observed"
+CURRENT: Final = "the values that no other delivered update observed"
 COUNTER_KILLERS: Final = ("merge-adds", "applies-twice", "ignores-gaps")
 LWW_KILLERS: Final = ("tie-by-arrival", "lagging-clock")
 
 TYPES: Final[Mapping[str, Type]] = {
     "g-counter": Type("G-counter", "the sum of all increments", SumOfSeen(), COUNTER_KILLERS),
     "pn-counter": Type("PN-counter", "the sum of all increments and decrements", SumOfSeen(), COUNTER_KILLERS),
-    "g-set": Type("G-set", "all elements that were added", AddWins(), ("merge-replaces",)),
+    "g-set": Type("G-set", "all added elements", AddWins(), ("merge-replaces",)),
     "2p-set": Type(
         "2P-set",
-        "the elements that were added and never removed, and only what it shows can be removed there",
+        "the elements added and never removed; a replica removes only elements that it contains",
         RemovedForGood(),
         ("merge-revives", "removes-what-is-not-there"),
     ),
     "or-set": Type(
         "OR-set",
-        "the elements with an add that no remove had observed, and only what it shows can be removed there",
+        "the elements with an add that no remove observed; a replica removes only elements that it contains",
         ObservedRemove(),
         ("remove-forgets-observed", "removes-what-is-not-there"),
     ),
@@ -171,14 +175,14 @@ TYPES: Final[Mapping[str, Type]] = {
     "lww-map": Type("LWW-map", f"for each key {LATEST}", EachKey(of=LastWriterWins(write="put")), LWW_KILLERS),
     "or-map": Type(
         "OR-map",
-        f"for each key {CURRENT}: a put wins over a concurrent remove",
+        f"for each key {CURRENT}; a put wins over a concurrent remove",
         EachKey(of=MultiValue(write="put")),
         ("drops-siblings", "remove-forgets-observed"),
         DELTAS,
     ),
     "rga": Type(
         "RGA",
-        "the elements that were inserted and not deleted, each where it was inserted, in one order for all replicas",
+        "the elements inserted and not deleted, each at its insertion position, in one order for all replicas (the strong list specification)",
         StrongList(),
         ("index-insert", "inserts-behind", "merge-revives"),
         LISTS,
@@ -186,40 +190,40 @@ TYPES: Final[Mapping[str, Type]] = {
 }
 
 
-def claims_about(of: str, told: Type) -> Iterator[Claim]:
-    """The four claims about a data type."""
+def claims_about(of: str, crdt: Type) -> Iterator[Claim]:
+    """Yield the four claims about a data type: laws, convergence, semantics and delivery."""
     trials = partial(Trials, system="crdts", workload="rounds", faults="storm", settings={"type": of})
 
     claim = partial(Claim, chapter="convergence", variants=("reference",), antecedent=concurrent_updates)
     yield claim(
         id=f"crdt.{of}.laws",
-        statement=f"{told.name}: states merge in any order and any number of times to the same state, and only grow.",
+        statement=f"{crdt.name}: merge is commutative, associative and idempotent, and states only grow.",
         source=f"{STUDY}, 2.3.1, monotonic semilattices; {GUIDE}",
         by=trials(Lawful(hosted)),
         killers=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{of}.convergent",
-        statement=f"{told.name}: replicas that have taken in the same updates have the same state.",
+        statement=f"{crdt.name}: replicas that have delivered the same updates have the same state (strong convergence).",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",
         by=trials(on_trace(StronglyConvergent())),
         killers=("merge-replaces",),
     )
     yield claim(
         id=f"crdt.{of}.semantics",
-        statement=f"{told.name}: of the updates that it has taken in, a replica shows {told.shows}.",
-        source=told.source,
-        by=trials(Specified(told.specification)),
-        killers=told.killers,
+        statement=f"{crdt.name}: given the updates delivered at a replica, a read returns {crdt.shows}.",
+        source=crdt.source,
+        by=trials(Specified(crdt.specification)),
+        killers=crdt.killers,
     )
     yield claim(
         id=f"crdt.{of}.delivers",
         kind="eventually",
-        statement=f"{told.name}: every replica takes in every acknowledged update.",
+        statement=f"{crdt.name}: every replica eventually delivers every acknowledged update.",
         source=f"{STUDY}, 2.3, convergence; {GUIDE}",
         by=trials(TakenInEverywhere(bound_ns=BOUND_NS, updates=UPDATES, name_of=attrgetter("result"))),
         antecedent=updates_missing_at_heal,
-        bound="5 periods of anti-entropy and 2 of the largest delays after the heal",
+        bound="5 anti-entropy periods plus 2 maximum message delays after the heal",
         killers=("no-anti-entropy", "acknowledges-before-sync"),
     )
 

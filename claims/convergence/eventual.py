@@ -1,4 +1,4 @@
-"""Eventual consistency itself: every system that promises it comes to it, and nobody can say how soon."""
+"""Claims about eventual consistency in general: the systems converge, but within no fixed time."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from ..claim import Claim, Derived, Trials
 GUIDE: Final = "guide, 5, What is Eventual Consistency"
 
 PROMISES: Final = ("feed.converges", "catalog.converges", "profiles.converges", "chat.delivered", "crdt.*.delivers")
-"""The claims of systems that their replicas come to the same."""
+"""The convergence claims of the individual systems."""
 
 
-def all_hold(found: Mapping[str, Verdict]) -> Verdict:
-    """Upheld when all are; otherwise the first that is refuted, or else the first that nobody knows."""
-    operations = sum(verdict.operations for verdict in found.values())
-    upheld = Upheld(checker="all-hold", method=f"{len(found)} claims are upheld", operations=operations)
-    return gravest(found.values(), upheld)
+def all_hold(verdicts: Mapping[str, Verdict]) -> Verdict:
+    """Combine verdicts: return the first refuted one, else the first undecided one, else upheld."""
+    operations = sum(verdict.operations for verdict in verdicts.values())
+    upheld = Upheld(checker="all-hold", method=f"{len(verdicts)} claims are upheld", operations=operations)
+    return gravest(verdicts.values(), upheld)
 
 
 _claim: Final = partial(Claim, chapter="convergence")
@@ -30,15 +30,16 @@ CLAIMS: Final = (
     _claim(
         id="eventual.converges",
         kind="eventually",
-        statement="Every system that promises eventual consistency becomes consistent once updates stop.",
+        statement="Each tested implementation of eventual consistency (feed, catalog, profiles, chat, CRDTs) "
+        "converges once updates stop.",
         source=f"{GUIDE}: 'the system will eventually become consistent'",
         by=Derived(claims=PROMISES, judge=all_hold),
-        bound="that of each system",
+        bound="each system's own bound",
     ),
     _claim(
         id="eventual.no_bound",
         kind="sometimes",
-        statement="Because of a partition, convergence takes longer than any of three growing bounds.",
+        statement="A partition can delay convergence beyond each of three increasing bounds (250 ms, 500 ms, 1 s).",
         source=f"{GUIDE}: 'there's no guarantee about when'",
         by=Trials(
             system="crdts",

@@ -1,1 +1,1 @@
-"""What the guide says about replication."""
+"""Claims about primary-backup and multi-primary replication."""

@@ -1,4 +1,4 @@
-"""Claims about the catalog: the reference with one primary, and the guide's code as written."""
+"""Claims about the product catalog (primary-backup), for the reference implementation and the guide's code."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ SETTINGS: Final = {
     "synchronous": True,
     "recovery_ns": 3 * SECOND + 300 * MS,
 }
-"""Recovery outlasts every bound."""
+"""Default settings. The recovery phase is longer than every liveness bound."""
 
 _variant: Final = partial(Variant, settings=SETTINGS, runs=40)
 SYSTEM: Final = System(
@@ -80,12 +80,12 @@ SYSTEM: Final = System(
 
 
 def is_write(operation: Operation, _evidence: Evidence) -> bool:
-    """Only a write needs a primary."""
+    """Return whether the operation is a write. Only writes need a primary."""
     return operation.action not in READS
 
 
 trials: Final = partial(Trials, system="catalog", workload="shopping", faults="storm")
-"""Most claims share the runs with synchronous replication."""
+"""The default trials, with synchronous replication. Most catalog claims share their runs."""
 
 
 SLOW: Final = {
@@ -94,18 +94,18 @@ SLOW: Final = {
     "heartbeat_ns": 200 * MS,
     "retry_ns": 50 * MS,
 }
-"""A replica is promoted only when reads have long been answered, or not."""
+"""Settings that delay failover until reads issued during the outage have completed or timed out."""
 
 
-def calm(judge: Judge) -> Trials:
-    """What readers get while nothing happens to anybody."""
-    return trials(judge, workload="browsing", faults="calm", settings=SLOW)
+def calm(checker: Judge) -> Trials:
+    """Return fault-free trials of the browsing workload."""
+    return trials(checker, workload="browsing", faults="calm", settings=SLOW)
 
 
-def crashes(judge: Judge) -> Trials:
-    """What becomes of reads and writes when the primary answers alone, and is missed for a while when it is down."""
+def crashes(checker: Judge) -> Trials:
+    """Return trials with crashes, asynchronous replication and slow failover."""
     settings = {**SLOW, "synchronous": False, "max_staleness_ns": None}
-    return trials(judge, workload="browsing", faults="crash", settings=settings)
+    return trials(checker, workload="browsing", faults="crash", settings=settings)
 
 
 MISSING_REFUSED: Final = RefusesUnknown(
@@ -113,21 +113,23 @@ MISSING_REFUSED: Final = RefusesUnknown(
 )
 
 GUIDE: Final = "guide, 3, Data Replication"
-BOUND: Final = "20 largest election timeouts and a client timeout after the heal, or after the last write"
+BOUND: Final = (
+    "20 maximum election timeouts plus one client timeout after the heal or the last write, whichever is later"
+)
 
 _claim: Final = partial(Claim, chapter="replication")
 
 CLAIMS: Final = (
     _claim(
         id="replication.reads_distributed",
-        statement="Reads are distributed: of n healthy nodes none answers more than 2/n of them.",
+        statement="Catalog reads are load balanced: none of n healthy nodes serves more than 2/n of them.",
         source=f"{GUIDE}: 'Read operations can be distributed'",
         by=calm(BalancedRequests(actions=READS)),
         killers=("first-replica-only",),
     ),
     _claim(
         id="replication.no_split_brain",
-        statement="No two nodes acknowledge writes as primary of the same epoch.",
+        statement="No split brain: at most one node acknowledges writes as the primary of an epoch.",
         source=f"{GUIDE}: 'Network partitions: Handling split-brain scenarios'",
         by=trials(EntitledAnswers()),
         antecedent=leader_changes,
@@ -136,7 +138,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="catalog.single_writer",
-        statement="Only the primary takes writes.",
+        statement="Only the catalog's primary acknowledges writes.",
         source=f"{GUIDE}: 'Master: Handles all writes'",
         by=trials(EntitledAnswers()),
         killers=("replica-accepts",),
@@ -144,7 +146,7 @@ CLAIMS: Final = (
     _claim(
         id="catalog.converges",
         kind="eventually",
-        statement="Every replica comes to the state of the primary.",
+        statement="Convergence: every catalog replica reaches the state of the primary.",
         source=f"{GUIDE}: 'Consistency: Eventually consistent'",
         by=trials(EndsAsPrimary(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=behind_primary_at_heal,
@@ -153,7 +155,8 @@ CLAIMS: Final = (
     ),
     _claim(
         id="catalog.prefix",
-        statement="A replica shows a past state of the primary, and never goes back to an earlier one.",
+        statement="Consistent prefix: a replica's state is always a past state of the primary, and never moves "
+        "backward.",
         source=f"{GUIDE}: 'Slaves: Handle reads and replicate from master'",
         by=trials(PastStates()),
         antecedent=states_of_latecomers,
@@ -161,14 +164,14 @@ CLAIMS: Final = (
     ),
     _claim(
         id="catalog.read_available",
-        statement="Reads are answered while the primary is down, as long as most nodes are up.",
+        statement="Reads succeed while the primary is down, provided that a majority of nodes is up.",
         source=f"{GUIDE}: 'Availability: High read availability'",
         by=crashes(AnswersWithoutPrimary(actions=READS, bound=client_timeout_ns)),
         killers=("reads-ask-primary",),
     ),
     _claim(
         id="catalog.update_missing",
-        statement="Updating a product that does not exist is an error, and nothing crashes.",
+        statement="Updating a nonexistent product returns an error and does not crash the client.",
         source=f"{GUIDE}, `UpdateProduct`, which returns an error; the guide does not say when",
         by=trials(all_of(on_history(MISSING_REFUSED), ClientsSurvive())),
         killers=("answers-nil",),
@@ -176,20 +179,20 @@ CLAIMS: Final = (
     _claim(
         id="catalog.stale_reads",
         kind="sometimes",
-        statement="A read misses a write that was acknowledged before it began.",
+        statement="Stale reads: a read can miss a write that was acknowledged before the read was invoked.",
         source=f"{GUIDE}: 'Eventually consistent'; the guide does not say it",
         by=calm(reflects_writes),
     ),
     _claim(
         id="catalog.search_matches_get",
-        statement="A search and a get at one replica whose state does not change in between agree.",
+        statement="A search and a get at the same replica agree if its state does not change between them.",
         source=f"{GUIDE}, `SearchProducts` and `GetProduct`; the guide does not say it",
         by=trials(SearchMatchesGet()),
         killers=("stale-index",),
     ),
     _claim(
         id="catalog.staleness_bound",
-        statement="A read that says how stale it may be reflects every write that was acknowledged so long before it.",
+        statement="Bounded staleness: a read with bound t reflects every write acknowledged at least t before it.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 6.4; the guide does not say it",
         by=trials(reflects_recent_writes),
         variants=("reference",),
@@ -197,7 +200,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="catalog.failover_sync",
-        statement="With synchronous replication a promotion loses no acknowledged write.",
+        statement="With synchronous replication, failover loses no acknowledged write.",
         source="Liskov and Cowling, Viewstamped Replication Revisited, 4.2; the guide does not say it",
         by=trials(KeepsAcknowledged()),
         antecedent=leader_changes,
@@ -206,7 +209,8 @@ CLAIMS: Final = (
     ),
     _claim(
         id="catalog.refines",
-        statement="With synchronous replication, what primary and replicas do is a run of Raft, as it is specified.",
+        statement="Refinement: with synchronous replication, the catalog's trace is a behavior of the Raft "
+        "specification.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 3 and 5; the guide does not say it",
         by=trials(Refines(RAFT_LOG)),
         variants=("reference",),
@@ -214,7 +218,7 @@ CLAIMS: Final = (
     _claim(
         id="catalog.failover_promotes",
         kind="eventually",
-        statement="After the loss of the primary a replica takes writes.",
+        statement="After the primary fails, a replica is promoted and accepts writes.",
         source="Liskov and Cowling, Viewstamped Replication Revisited, 4.2; the guide does not say it",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_write)),
         antecedent=leader_crashes,
@@ -225,7 +229,7 @@ CLAIMS: Final = (
     _claim(
         id="catalog.failover_async_loses",
         kind="sometimes",
-        statement="With asynchronous replication a promotion loses an acknowledged write.",
+        statement="With asynchronous replication, failover can lose an acknowledged write.",
         source=f"{GUIDE}: 'Replicate to slaves asynchronously'; the guide does not say it",
         by=crashes(KeepsAcknowledged()),
         variants=("reference",),

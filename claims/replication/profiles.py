@@ -1,4 +1,4 @@
-"""Claims about user profiles with several primaries: the reference with both resolvers, and the guide's code as written."""
+"""Claims about user profiles (multi-primary), for the reference implementation with both resolvers and the guide's code."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from .risks import unseen_writes
 
 ANTI_ENTROPY_NS: Final = 100 * MS
 BOUND_NS: Final = 10 * ANTI_ENTROPY_NS + 4 * DELAY_MAX_NS
-"""Within this time after the heal all primaries agree."""
+"""The time after the heal within which all primaries must agree."""
 
 SETTINGS: Final = {
     "resolver": "field-merge",
@@ -49,32 +49,33 @@ RANGES: Final = {"resolver": lambda rng: rng.choice(tuple(RESOLVERS))}
 
 @dataclass(frozen=True, kw_only=True)
 class Edits:
-    """Users edit profiles in rounds: in each, all of them write a field of the same user, each at a primary of their own.
+    """A workload of rounds in which every client writes a field of the same profile, each at its own primary.
 
-    Every value is unique. At the end each primary is asked for each field.
+    Values are unique. At the end, every field is read at every primary.
 
     Attributes:
-        users, fields: whose profiles, and what they say.
-        rounds_max: how many rounds a run has at most.
-        rush_ns: how close together the writes of a round are.
-        minimum: see `system.Workload`.
+        users: The users whose profiles are edited.
+        fields: The fields of a profile.
+        rounds_max: The maximum number of rounds in a run.
+        burst_ns: The window that contains all writes of one round.
+        minimum: See `system.Workload`.
     """
 
     users: tuple[str, ...] = ("ann", "bob")
     fields: tuple[str, ...] = ("city", "job")
     rounds_max: int = 8
-    rush_ns: int = 5 * MS
+    burst_ns: int = 5 * MS
     minimum: Mapping[str, int] = field(default_factory=lambda: {"put": 2})
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Plan the operations of one run."""
         homes = rng.shuffled(stage.nodes)
         planned: list[PlannedOperation] = []
-        for round_ns in spread(rng, 1 + rng.below(self.rounds_max), stage.begin_ns, stage.heal_ns - self.rush_ns):
+        for round_ns in spread(rng, 1 + rng.below(self.rounds_max), stage.begin_ns, stage.heal_ns - self.burst_ns):
             user, fields = rng.choice(self.users), rng.shuffled(self.fields)
             for client in range(stage.clients):
                 key = f"{user}.{fields[client % len(fields)]}"
-                at_ns, node = round_ns + rng.below(self.rush_ns), homes[client % len(homes)]
+                at_ns, node = round_ns + rng.below(self.burst_ns), homes[client % len(homes)]
                 planned.append(operation(client, at_ns, "put", key, iter((len(planned) + 1,)), node))
         return [*planned, *final_reads(stage, [f"{user}.{name}" for user in self.users for name in self.fields])]
 
@@ -94,66 +95,66 @@ SYSTEM: Final = System(
 )
 
 
-def _in_the_end(evidence: Evidence) -> Verdict:
+def _check_final_reads(evidence: Evidence) -> Verdict:
     return decide(evidence.history, ["eventual.visibility"])["eventual.visibility"]
 
 
 def agreed(evidence: Evidence) -> Verdict:
-    """Whether all primaries show the same in the end; what that is, is another question."""
-    verdict = _in_the_end(evidence)
-    if isinstance(verdict, Refuted) and verdict.anomaly.kind != "divergent-finals":  # which is looked for first
+    """Check that all primaries return the same final values, whatever those values are."""
+    verdict = _check_final_reads(evidence)
+    if isinstance(verdict, Refuted) and verdict.anomaly.kind != "divergent-finals":  # divergence is checked first
         return Upheld(checker=verdict.checker, method=verdict.method, operations=verdict.operations)
     return verdict
 
 
 def kept(evidence: Evidence) -> Verdict:
-    """Whether no field is empty in the end that somebody has written."""
-    verdict = _in_the_end(evidence)
+    """Check that no field that was written is empty at the end."""
+    verdict = _check_final_reads(evidence)
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "divergent-finals":
-        return Undecided("the primaries do not agree what was kept", checker=verdict.checker)
+        return Undecided("the primaries diverge, so lost writes cannot be identified", checker=verdict.checker)
     return verdict
 
 
 def lawful(evidence: Evidence) -> Verdict:
-    """Whether what settles conflicts is a join, on the states of the user of whom primaries had the most."""
-    held: dict[str, dict[Any, Any]] = {}
+    """Check that the conflict resolver is a join, on the states of the user with the most distinct recorded states."""
+    by_user: dict[str, dict[Any, Any]] = {}
     for note in evidence.trace.of_kind("state"):
         state: Any = note.fact("digest")
-        held.setdefault(state[0], {})[state] = None
-    resolve, made_of = resolution(evidence.history.header)
-    most = sorted(held.values(), key=len)[-1:]
-    states = [made_of(state) for states in most for state in states]
+        by_user.setdefault(state[0], {})[state] = None
+    resolve, make_state = resolution(evidence.history.header)
+    largest = sorted(by_user.values(), key=len)[-1:]
+    states = [make_state(state) for states in largest for state in states]
     return merge_is_a_join(states, resolve, tries_max=TRIES_MAX, copy=lambda state: state)
 
 
 def resolution(header: Header) -> tuple[Callable[[Any, Any], Any], Callable[[Any], Any]]:
-    """What settled the conflicts of a run, a mutant's too; and what makes its arguments of the states that were noted."""
-    told: Any = header.extra
-    name = told["settings"]["resolver"]
+    """Return the run's conflict resolver (possibly a mutant's) and a function that builds its arguments from noted states."""
+    extra: Any = header.extra
+    name = extra["settings"]["resolver"]
     if header.variant == "as-written":
         now = count().__next__
         return lambda user1, user2: STRATEGIES[name](user1, user2, now), lambda state: User(*state)
-    nodes: Any = SYSTEM.variant("reference", told.get("mutants", ())).nodes
+    nodes: Any = SYSTEM.variant("reference", extra.get("mutants", ())).nodes
     return nodes.resolvers[name], Profile.of
 
 
 @dataclass(frozen=True)
 class Resolving:
-    """A checker of the runs with one resolver."""
+    """A checker that applies only to runs with the given conflict resolver."""
 
     resolver: str
-    judge: Judge
+    checker: Judge
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Its verdict, or none."""
+        """Return the checker's verdict, or a vacuous one if the run used another resolver."""
         settings: Any = evidence.history.header.extra.get("settings") or {}
         if settings.get("resolver") == self.resolver:
-            return self.judge(evidence)
+            return self.checker(evidence)
         return Undecided(f"the resolver is not {self.resolver}", is_vacuous=True)
 
 
 trials: Final = partial(Trials, system="profiles", workload="edits", faults="storm")
-"""Claims about profiles share their runs."""
+"""The default trials. Most profile claims share their runs."""
 
 
 SKEWED: Final = trials(
@@ -163,10 +164,10 @@ SKEWED: Final = trials(
     blames=frozenset({"clock-offset"}),
     settings={"resolver": "field-merge"},
 )
-"""Apart from the others: it takes a clock that is off, and a node that has not heard of the other's write."""
+"""Separate trials for clock skew: the anomaly needs a skewed clock and a node that has not received the other write."""
 
 TRIES_MAX: Final = 200
-"""How many pairs and triples of states each law is tried on in a run."""
+"""The maximum number of state pairs or triples tested per law and run."""
 
 GUIDE: Final = "guide, 3, Master-Master Replication"
 
@@ -175,14 +176,15 @@ _claim: Final = partial(Claim, chapter="replication")
 CLAIMS: Final = (
     _claim(
         id="profiles.any_primary_writes",
-        statement="Every primary takes writes.",
+        statement="Every primary of the profile store accepts writes itself.",
         source=f"{GUIDE}: 'Multiple Masters: Each can handle writes'",
         by=trials(on_history(TakenWhereAsked(actions=("put",)))),
         killers=("first-only",),
     ),
     _claim(
         id="profiles.write_scaling",
-        statement="Twice as many primaries take twice as many writes.",
+        statement="Write load on the profile store scales with its primaries: at least one of n primaries applies no "
+        "more than 2/n of all writes.",
         source="guide, Key Takeaways: 'Master-Master: Write scaling'",
         by=trials(BalancedUpdates(), faults="calm"),
         variants=("as-stated",),
@@ -191,16 +193,18 @@ CLAIMS: Final = (
     _claim(
         id="profiles.converges",
         kind="eventually",
-        statement="All primaries agree, whichever resolver settles their conflicts.",
+        statement="Convergence: all primaries of the profile store reach the same state, with either conflict "
+        "resolver.",
         source=f"{GUIDE}: 'Eventual Consistency: All masters eventually agree'",
         by=trials(Rested(judge=agreed, rest_ns=BOUND_NS, updates=("put",))),
         antecedent=unseen_writes,
-        bound="10 periods of anti-entropy and 4 of the largest delays after the heal",
+        bound="10 anti-entropy periods plus 4 maximum message delays after the heal",
         killers=("tie-takes-second",),
     ),
     _claim(
         id="profiles.resolver_laws",
-        statement="What settles conflicts is commutative, associative and idempotent, so the order of settling does not matter.",
+        statement="The profile store's conflict resolver is commutative, associative and idempotent, so merge order "
+        "does not matter.",
         source=f"{GUIDE}: 'Resolve(user1, user2 *User)'; the guide does not say it",
         by=trials(lawful),
         antecedent=unseen_writes,
@@ -209,13 +213,14 @@ CLAIMS: Final = (
     _claim(
         id="profiles.lww_loses",
         kind="sometimes",
-        statement="Last-write-wins loses an acknowledged write that nobody has overwritten.",
+        statement="Last-write-wins on whole profiles can lose an acknowledged write to a field that was never "
+        "overwritten.",
         source=f"{GUIDE}: 'Conflict Resolution'; the guide does not say it",
         by=trials(Resolving("last-write-wins", kept)),
     ),
     _claim(
         id="profiles.merge_keeps",
-        statement="A merge by fields keeps concurrent writes of different fields.",
+        statement="The field-by-field merge preserves concurrent writes to different fields.",
         source=f"{GUIDE}: 'Merge profiles field by field'",
         by=trials(Resolving("field-merge", kept)),
         antecedent=unseen_writes,
@@ -224,7 +229,7 @@ CLAIMS: Final = (
     _claim(
         id="profiles.skew",
         kind="sometimes",
-        statement="Because of a skewed clock an older write wins over a newer one.",
+        statement="Clock skew can make an older write win over a newer one.",
         source=f"{GUIDE}: 'user1.LastModified.After(user2.LastModified)'; the guide does not say it",
         by=SKEWED,
     ),

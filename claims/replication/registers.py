@@ -1,4 +1,4 @@
-"""A catalog as registers, so that checkers of reads and writes understand it."""
+"""Projects a catalog history onto registers, so that register checkers apply to it."""
 
 from __future__ import annotations
 
@@ -17,35 +17,35 @@ from ...impl.replication.catalog.messages import NOT_FOUND
 from ...specs.model import Call
 
 PRICE: Final = 1
-"""The place of the price in a product; only who adds one sets it."""
+"""Index of the price in a product tuple. Only `add` sets it."""
 STOCK: Final = 2
-"""The place of the stock; whoever adds or updates a product sets it."""
+"""Index of the stock in a product tuple. Both `add` and `update` set it."""
 
 
 class ProductModel:
-    """A model of products that are added and looked at."""
+    """A sequential model of one product, with `add` and `get`."""
 
     actions = frozenset({"add", "get"})
 
     def initial(self) -> Value:
-        """There is no such product."""
+        """Return the initial state, in which the product does not exist."""
         return None
 
     def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
-        """The product afterwards, and the answer."""
+        """Yield the next state and the result of `call`."""
         yield (state, state) if call.action == "get" else (call.argument, None)
 
 
 def reflects_writes(evidence: Evidence) -> Verdict:
-    """Whether every read returns the last price, or one that was set meanwhile.
+    """Check that each price is a regular register: a read returns the last price written or a concurrent one.
 
-    Updates are no matter here: where they may answer nothing and do nothing, a read that misses one proves nothing.
+    Updates are ignored. An update may return null without taking effect, so a read that misses one proves nothing.
     """
     return decide(registers(evidence.history, PRICE), ["register.regular"])["register.regular"]
 
 
 def reflects_recent_writes(evidence: Evidence) -> Verdict:
-    """Whether every read that says how stale it may be is no staler. No clock drifts in these runs."""
+    """Check that every read with a staleness bound meets it. These runs have no clock drift."""
     history = evidence.history
     extra: Mapping[str, Any] = history.header.extra
     unbounded = (each for each in history.operations if each.action == "get" and each.argument is None)
@@ -54,14 +54,14 @@ def reflects_recent_writes(evidence: Evidence) -> Verdict:
 
 
 def registers(history: History, field: int) -> History:
-    """One field of each product as a register that is put and got; products that are ever removed are left out."""
+    """Return a put/get register history of one field of each product, omitting products that are ever removed."""
     removed = {operation.key for operation in history.operations if operation.action == "remove"}
-    kept = [each for each in history.operations if each.key not in removed and _concerns(each, field)]
-    return History.of_events([_translated(event, field) for event in history.only(kept)], header=history.header)
+    relevant = [each for each in history.operations if each.key not in removed and _concerns(each, field)]
+    return History.of_events([_translated(event, field) for event in history.only(relevant)], header=history.header)
 
 
 def _concerns(operation: Operation, field: int) -> bool:
-    """Whether an operation reads the field, or may have written it."""
+    """Return whether the operation reads the field or may have written it."""
     argument: Any = operation.argument
     match operation.action:
         case "get":
@@ -72,7 +72,6 @@ def _concerns(operation: Operation, field: int) -> bool:
 
 
 def _translated(event: Event, field: int) -> Event:
-    """The event as one of a register."""
     value: Any = event.value
     if event.action == "get":
         is_found = event.kind is Kind.OK and value is not None

@@ -1,4 +1,4 @@
-"""When claims about primaries and replicas are at risk: what their antecedents count."""
+"""Antecedents for claims about primaries and replicas."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from .checkers.primary import Primaries, last_states
 
 
 def states_of_latecomers(evidence: Evidence) -> int:
-    """How often a replica came to a state when the primary was in another one already."""
+    """Count the state changes that leave a replica in a state other than the primary's current one."""
     primaries, count, latest = Primaries(), 0, None
     for note in evidence.trace:
         primaries.observe(note)
@@ -23,7 +23,7 @@ def states_of_latecomers(evidence: Evidence) -> int:
 
 
 def behind_primary_at_heal(evidence: Evidence) -> int:
-    """How many nodes were in another state than the primary, or down, when the system healed."""
+    """Count the nodes that were down or differed from the primary at the heal."""
     healed = Timeline(evidence).heal_ns
     if healed is None:
         return 0
@@ -34,12 +34,12 @@ def behind_primary_at_heal(evidence: Evidence) -> int:
 
 
 def unseen_writes(evidence: Evidence) -> int:
-    """How many writes were made at a node that had not heard of an earlier one of the same object.
+    """Count the writes issued at a node that had not received an earlier write to the same object.
 
-    The notes `merged` name updates as an object and what tells them apart.
+    A `merged` note identifies each update by a tuple whose first item is the object.
     """
     known: dict[str, set[Value]] = {}
-    made: dict[Value, set[Value]] = {}
+    issued: dict[Value, set[Value]] = {}
     count = 0
     for note in evidence.trace.of_kind("merged", *LIFECYCLE):
         here = known.setdefault(note.node, set())
@@ -49,7 +49,7 @@ def unseen_writes(evidence: Evidence) -> int:
         updates = note.fact("updates")
         for update in updates if isinstance(updates, tuple) else ():
             assert isinstance(update, tuple)
-            others = made.setdefault(update[0], set())
+            others = issued.setdefault(update[0], set())
             count += update not in others and not others <= here
             others.add(update)
         here.update(updates if isinstance(updates, tuple) else ())

@@ -1,4 +1,4 @@
-"""What merchants and customers do with a catalog."""
+"""The workload of the product catalog."""
 
 from __future__ import annotations
 
@@ -13,24 +13,24 @@ from ...impl.node import Rng
 
 WORDS: Final = ("Laptop", "Mouse", "Phone")
 UNKNOWN: Final = "p0"
-"""A product that nobody ever adds."""
+"""A product id that is never added."""
 ALWAYS: Final = {"add": 1.0, "get": 2.0, "search": 1.0}
-"""The weights of what every run has in numbers."""
+"""Fixed weights of the actions that are frequent in every run."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Shopping:
-    """Merchants add, update and remove a few products; customers look at them, and search by a word of their names.
+    """A workload that adds, updates, removes and gets a few products, and searches for a word in their names.
 
-    Every price and every stock that is written is unique. Some ask for a product that there never is. Whoever searches has
-    just got a product from the same node. Where the settings have `max_staleness_ns`, half of the gets say that their answer
-    may be so stale.
+    Written prices and stock counts are unique. Some operations name a nonexistent product. Unless clients roam, each
+    search directly follows a get at the same node. If the settings include `max_staleness_ns`, half of the gets pass
+    it as their staleness bound.
 
     Attributes:
-        actions: those that the variant has.
-        roams: whether clients are free to choose a node; otherwise each has its own way.
-        after_heal: how many products each client adds soon after the heal, and how many it updates.
-        minimum: see `system.Workload`.
+        actions: The actions that the variant supports.
+        roams: If true, the client chooses the node. Otherwise the plan gives each client a placement strategy.
+        after_heal: The number of adds, and of updates, that each client issues soon after the heal.
+        minimum: See `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("add", "update", "remove", "get", "search")
@@ -39,13 +39,13 @@ class Shopping:
     minimum: Mapping[str, int] = field(default_factory=lambda: {"add": 1, "get": 2})
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Plan the operations of one run."""
         weights = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions} | ALWAYS
         soon_ns = stage.heal_ns + (stage.quiet_ns - stage.heal_ns) // 10
         planned: list[PlannedOperation] = []
 
         def plan(client: int, at_ns: int, action: str, node: str) -> None:
-            key, argument = self._subject(action, len(planned) + 1, stage, rng)
+            key, argument = self._draw_arguments(action, len(planned) + 1, stage, rng)
             planned.append(
                 PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument, node=node)
             )
@@ -64,8 +64,8 @@ class Shopping:
         return planned
 
     @staticmethod
-    def _subject(action: str, number: int, stage: Stage, rng: Rng) -> tuple[str, Any]:
-        """What an operation is about; only the last product is ever removed."""
+    def _draw_arguments(action: str, number: int, stage: Stage, rng: Rng) -> tuple[str, Any]:
+        """Draw the key and argument of an operation. Only the last product is ever removed."""
         word = rng.choice(WORDS)
         match action:
             case "add":

@@ -1,1 +1,1 @@
-"""What the guide says about sharding."""
+"""Claims about sharding: hash, range and directory partitioning, and cross-shard transactions."""

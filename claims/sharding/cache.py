@@ -1,4 +1,4 @@
-"""Claims about the cache: shards that come and go, forget and evict, and the guide's code as written."""
+"""Claims about the hash-sharded cache, for the reference implementation and the guide's code."""
 
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ from .checkers.placement import Place, remaps_few_keys, spreads_evenly
 
 @dataclass(frozen=True, kw_only=True)
 class Lookups:
-    """Clients set, get and delete a few keys, and somebody changes how many nodes are shards.
+    """A workload that sets, gets and deletes a few keys, and changes the number of shards.
 
-    Every value is unique. After the heal each client sets one of two keys, and then gets them.
+    Values are unique. After the heal, each client sets one of two keys and then gets it three times.
 
     Attributes:
-        actions: what they do, besides set and get.
-        keys: that there are.
-        minimum: see `system.Workload`.
+        actions: The actions to use in addition to set and get.
+        keys: The keys, one character each. Repeat a character to make that key more popular.
+        minimum: See `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("delete", "resize")
@@ -44,16 +44,16 @@ class Lookups:
     minimum: Mapping[str, int] = field(default_factory=lambda: {"get": 2, "set": 2})
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Plan the operations of one run."""
         weights = {"set": 2.0, "get": 2.0} | {action: rng.choice((0.0, 0.3, 1.0)) for action in self.actions}
         values = iter(range(1, 1_000_000))
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
             times = spread(rng, stage.intensity // 2, stage.begin_ns, stage.heal_ns)
-            asked = [(at_ns, drawn(rng, weights), rng.choice(self.keys)) for at_ns in times]
+            requests = [(at_ns, drawn(rng, weights), rng.choice(self.keys)) for at_ns in times]
             later = spread(rng, 4, (stage.heal_ns + stage.quiet_ns) // 2, stage.quiet_ns)
-            asked += zip(later, ("set", "get", "get", "get"), [self.keys[client % 2]] * 4, strict=True)
-            for at_ns, action, key in asked:
+            requests += zip(later, ("set", "get", "get", "get"), [self.keys[client % 2]] * 4, strict=True)
+            for at_ns, action, key in requests:
                 if action == "resize":
                     planned.append(PlannedOperation(client, at_ns, action, argument=1 + rng.below(len(stage.nodes))))
                 else:
@@ -99,28 +99,28 @@ SYSTEM: Final = System(
 
 
 def within_capacity(evidence: Evidence) -> Verdict:
-    """Whether no shard ever holds more than it has room for."""
+    """Check that no shard ever exceeds its capacity."""
     return WithinCapacity(capacity=setting(evidence, "capacity"))(evidence)
 
 
 def expires(evidence: Evidence) -> Verdict:
-    """Whether nobody reads a value after its time."""
+    """Check that no value is read after its TTL."""
     return Expires(ttl_ns=setting(evidence, "ttl_ns")).check(evidence.history)
 
 
 def remembers(evidence: Evidence) -> Verdict:
-    """Whether half of the gets find what was set, when nothing hurts the cache."""
+    """Check that at least half of the eligible gets after the heal are hits."""
     return Hits(ttl_ns=setting(evidence, "ttl_ns"), capacity=setting(evidence, "capacity")).check(evidence.history)
 
 
 def values_alone(evidence: Evidence) -> Verdict:
-    """Whether what clients saw of the keys is what one map would show that may forget."""
+    """Check that the history, without resizes, is linearizable as a map that may drop entries."""
     history = evidence.history.filter(lambda event: event.action != "resize")
     return Linearizable(LossyMap()).check(history)
 
 
 def disturbances(evidence: Evidence) -> int:
-    """How often a shard crashed, or an entry had to go or to move."""
+    """Count the crashes, evictions and dropped entries."""
     return len(evidence.trace.of_kind("crash", "evicted", "dropped"))
 
 
@@ -131,7 +131,7 @@ KEYS_MAX: Final = 100_000
 
 
 def keys() -> dict[str, list[str]]:
-    """Keys as people choose them, a hundred thousand of each kind."""
+    """Return three families of realistic keys, with `KEYS_MAX` keys in each."""
     return {
         "sequential": [f"user:{number}" for number in range(KEYS_MAX)],
         "anagrams": ["".join(letters) for letters in islice(permutations("calmfruit"), KEYS_MAX)],
@@ -140,27 +140,27 @@ def keys() -> dict[str, list[str]]:
 
 
 def on_placement(examine: Callable[[Place], Verdict]) -> Examination:
-    """An examination of the function that says on which shard a key lives."""
+    """Return an examination that applies `examine` to a variant's key placement function."""
 
-    def examined(variant: str, mutants: Sequence[str] = ()) -> Verdict:
+    def examine_variant(variant: str, mutants: Sequence[str] = ()) -> Verdict:
         nodes: Any = SYSTEM.variant(variant, mutants).nodes
         return examine(hash_func if variant == "as-written" else nodes.place)
 
-    return Examination(examine=examined)
+    return Examination(examine=examine_variant)
 
 
 def even(place: Place) -> Verdict:
-    """Whether shards get equal parts of all kinds of keys."""
+    """Check that each key family is distributed uniformly over the shards."""
     return spreads_evenly(place, keys())
 
 
 def cheap(place: Place) -> Verdict:
-    """Whether one more shard takes its part and no more."""
+    """Check that adding a shard moves only that shard's share of the keys."""
     return remaps_few_keys(place, keys()["sequential"][:20_000])
 
 
 trials: Final = partial(Trials, system="cache", workload="lookups", faults="storm")
-"""Claims about the cache share their runs."""
+"""The default trials. Most cache claims share their runs."""
 
 
 GUIDE: Final = "guide, 4, Hash-Based Sharding"
@@ -170,14 +170,15 @@ _claim: Final = partial(Claim, chapter="sharding")
 CLAIMS: Final = (
     _claim(
         id="cache.even",
-        statement="The hash function gives each shard an equal part of the keys.",
+        statement="The cache's hash function distributes keys uniformly over the shards (chi-square test).",
         source=f"{GUIDE}: 'Hash function distributes data evenly'",
         by=on_placement(even),
         killers=("sum-of-characters",),
     ),
     _claim(
         id="cache.no_hot_spots",
-        statement="All shards get similar load.",
+        statement="With one hot key, hash sharding still balances load: none of the cache's n shards serves more than "
+        "2/n of the requests.",
         source=f"{GUIDE}: 'No hot spots: All shards get similar load'",
         by=trials(
             BalancedRequests(actions=frozenset({"get", "set"})),
@@ -190,42 +191,44 @@ CLAIMS: Final = (
     ),
     _claim(
         id="cache.lru",
-        statement="A shard that is full evicts its least recently used entry.",
+        statement="A full shard evicts its least recently used entry.",
         source=f"{GUIDE}: 'evictionPolicy: \"LRU\"'",
         by=trials(on_trace(EvictsLeastRecentlyUsed())),
         killers=("evicts-oldest",),
     ),
     _claim(
         id="cache.capacity",
-        statement="A shard never holds more entries than it has room for.",
+        statement="A shard never holds more entries than its capacity.",
         source=f"{GUIDE}: 'Check if shard is full'",
         by=trials(within_capacity),
         killers=("no-eviction",),
     ),
     _claim(
         id="cache.update_evicts_nothing",
-        statement="To set a key that is there evicts nothing.",
+        statement="Overwriting an existing key evicts no entry.",
         source=f"{GUIDE}: 'len(shard.data) >= shard.maxSize'; the guide does not say it",
         by=trials(on_trace(EvictsForNewcomers())),
         killers=("evicts-on-update",),
     ),
     _claim(
         id="cache.ttl",
-        statement="No value is read after its time to live.",
+        statement="No value is read after its TTL has expired.",
         source=f"{GUIDE}: 'Check if expired'",
         by=trials(expires),
         killers=("ignores-ttl",),
     ),
     _claim(
         id="cache.rebalance_cost",
-        statement="One more shard takes its part of the keys, and moves none between the others.",
+        statement="Minimal disruption: adding a cache shard moves only that shard's share of the keys, and none "
+        "between existing shards.",
         source=f"{GUIDE}: 'Adding/removing shards requires data movement'",
         by=on_placement(cheap),
         killers=("modulo",),
     ),
     _claim(
         id="cache.coherent",
-        statement="The cache may forget a value, but never shows an older one again; without faults it remembers at least half.",
+        statement="The cache is linearizable as a map that may drop entries; without faults, at least half of the "
+        "gets for recently set keys hit.",
         source="what is expected of a cache; the guide does not say it",
         by=trials(all_of(values_alone, remembers)),
         antecedent=disturbances,

@@ -1,4 +1,4 @@
-"""Claims about the directory: on one node, and on the log of all."""
+"""Claims about directory-based sharding, with the directory on a single node or on a replicated log."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ from .risks import arrivals, isolated, requests_beside_a_crash
 
 
 def travellers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """Clients get and put the keys of a few nodes, and move them to others; in the end they get each.
+    """Plan a workload that gets and puts a few keys and moves them between nodes, then reads each key.
 
-    Every value is unique.
+    Values are unique.
     """
     weights = {"get": 1.0, "put": 1.0, "move": rng.choice((0.05, 0.2, 1.0))}
     keys = rng.shuffled(range(1, len(stage.nodes) + 1))[:3]
@@ -69,30 +69,30 @@ SYSTEM: Final = System(
 
 
 def registers(evidence: Evidence) -> Verdict:
-    """Whether each key is a register, wherever it is."""
+    """Check that each key is a linearizable register, ignoring moves."""
     return Linearizable(KeyValue()).check(evidence.history.filter(lambda event: event.action != "move"))
 
 
 def dispensable(evidence: Evidence) -> Verdict:
-    """Whether requests whose shard is up go on, or at least one, while the only node with the directory is down."""
+    """Check that a request to a live shard can succeed while the only directory node is down."""
     down = Timeline(evidence).down[evidence.trace.nodes[0]]
     for operation in evidence.history.operations:
-        asked_ns, answered_ns = operation.invoked_ns or 0, operation.completed_ns or 0
-        if operation.outcome is Kind.OK and any(begin < asked_ns and answered_ns < end for begin, end in down):
-            return Upheld(checker="availability", method="times of answers", evidence={"answered": str(operation)})
+        invoked_ns, completed_ns = operation.invoked_ns or 0, operation.completed_ns or 0
+        if operation.outcome is Kind.OK and any(begin < invoked_ns and completed_ns < end for begin, end in down):
+            return Upheld(checker="availability", method="response times", evidence={"answered": str(operation)})
     return isolated(evidence)
 
 
 def survives(evidence: Evidence) -> Verdict:
-    """Whether requests whose shard is up go on as long as a majority of the nodes is up."""
+    """Check that requests to live shards succeed while a majority of nodes is up."""
     down = Timeline(evidence).down.values()
     minority = (len(evidence.trace.nodes) - 1) // 2
-    excused = [
+    exempt = [
         operation
         for operation in evidence.history.operations
         if sum(is_during(operation, times) for times in down) > minority
     ]
-    return isolated(Evidence(evidence.history.without(excused), evidence.trace))
+    return isolated(Evidence(evidence.history.without(exempt), evidence.trace))
 
 
 GUIDE: Final = "guide, Key Takeaways: 'Directory-based: Flexible, but single point of failure'"
@@ -104,13 +104,14 @@ CLAIMS: Final = (
     _claim(
         id="directory.spof",
         kind="sometimes",
-        statement="Because the one node with the directory is down, requests fail whose shard is up.",
+        statement="Single point of failure: while the only directory node is down, requests to live shards can fail.",
         source=GUIDE,
         by=trials(dispensable, blames=frozenset({"crash"}), settings={"copies": 1, "client_timeout_ns": 300 * MS}),
     ),
     _claim(
         id="directory.survives_minority",
-        statement="With the directory on a log, requests to shards that are up go on while a minority is down.",
+        statement="With the directory on a replicated log, requests to live shards succeed while a minority of nodes "
+        "is down.",
         source=f"{GUIDE}; the guide does not say it",
         by=trials(survives),
         antecedent=requests_beside_a_crash,
@@ -118,7 +119,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="directory.move_loses_nothing",
-        statement="What clients get and put is linearizable while keys move between shards.",
+        statement="Gets and puts are linearizable while keys migrate between shards.",
         source=f"{GUIDE}; the guide does not say it",
         by=trials(registers, faults="storm"),
         antecedent=arrivals,

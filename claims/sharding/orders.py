@@ -1,4 +1,4 @@
-"""Claims about the orders: users in ranges that move from node to node, and the guide's code as written."""
+"""Claims about the range-sharded order store, for the reference implementation and the guide's code."""
 
 from __future__ import annotations
 
@@ -29,20 +29,20 @@ from .checkers.placement import AnsweredDuringMigration, LocalScans
 from .risks import arrivals, crashes_after_creation, isolated, requests_beside_a_crash
 
 SPAN_SIZE: Final = 10_000
-"""How many users a node has at first, as in the guide."""
+"""The number of user ids in each node's initial range, as in the guide."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Customers:
-    """Users at the ends of ranges order, and look at what they have ordered.
+    """A workload in which users at range boundaries create and read orders.
 
-    Every order has an id of its own, whose number is its amount; a few ask for an order of somebody else. In some runs one
-    user is more popular than all others together. In the end everybody's orders are listed.
+    Each order has a unique id, whose number is also its amount. Some gets request another user's order. In some runs,
+    one user gets more requests than all others together. At the end, every user's orders are listed.
 
     Attributes:
-        actions: what they do, besides create and list.
-        users_max: how many users a run has at most.
-        minimum: see `system.Workload`.
+        actions: The actions to use in addition to create and list.
+        users_max: The maximum number of users in a run.
+        minimum: See `system.Workload`.
     """
 
     actions: tuple[str, ...] = ("get",)
@@ -50,15 +50,15 @@ class Customers:
     minimum: Mapping[str, int] = field(default_factory=lambda: {"create": 2, "list": 1})
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Plan the operations of one run."""
         users = self._users(stage, rng)
-        asked = (*users, *users[:1] * rng.choice((0, 2 * len(users))))
+        weighted_users = (*users, *users[:1] * rng.choice((0, 2 * len(users))))
         weights = {"create": 2.0, "list": 1.0} | {action: rng.choice((0.5, 1.0, 2.0)) for action in self.actions}
         orders: list[tuple[int, str]] = []
 
-        def drawn_for(action: str) -> tuple[int | None, Any]:
-            """A key and an argument."""
-            user = rng.choice(asked)
+        def draw_arguments(action: str) -> tuple[int | None, Any]:
+            """Draw the key and argument of an operation."""
+            user = rng.choice(weighted_users)
             match action:
                 case "create":
                     orders.append((user, f"o{len(orders) + 1}"))
@@ -76,7 +76,7 @@ class Customers:
             times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
             for at_ns in (*times, *spread(rng, 1, stage.heal_ns, stage.quiet_ns)):
                 action = drawn(rng, weights)
-                key, argument = drawn_for(action)
+                key, argument = draw_arguments(action)
                 planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument))
         return [*planned, *self._final_reads(stage, users)]
 
@@ -98,7 +98,7 @@ SETTINGS: Final = {
     "retry_ns": 100 * MS,
     "client_timeout_ns": 2 * DELAY_MAX_NS + 100 * MS,
 }
-"""Clients wait for longer than any question and its answer can take, so that silence says something."""
+"""Default settings. The client timeout exceeds the longest round trip, so a timeout means that no response was sent."""
 
 _variant: Final = partial(Variant, runs=40, settings=SETTINGS)
 SYSTEM: Final = System(
@@ -124,30 +124,34 @@ SYSTEM: Final = System(
 
 
 def total_map(variant: str, mutants: Sequence[str] = ()) -> Verdict:
-    """Whether each user at an end of a range has one shard, and nobody else has any: who creates an order, and who finds it."""
+    """Check, with a create and a get, that each boundary user id maps to its shard and that out-of-range ids are rejected."""
     shards: dict[int, str | None] = {-1: None, 0: None, 3 * SPAN_SIZE + 1: None}
     for place in range(3):
         shards |= dict.fromkeys((place * SPAN_SIZE + 1, (place + 1) * SPAN_SIZE), f"n{place + 1}")
-    asked = [(user, action) for user in shards for action in ("create", "get")]
+    requests = [(user, action) for user in shards for action in ("create", "get")]
     planned = tuple(
         PlannedOperation(client=0, at_ns=0, action=action, key=user, argument=("o1", 1) if action == "create" else "o1")
-        for user, action in asked
+        for user, action in requests
     )
     phases = Phases(SECOND, SECOND, SECOND, SECOND)
     run = run_plan(
         Plan(system="orders", variant=variant, mutants=tuple(mutants), operations=planned, phases=phases), SYSTEM
     )
-    about: dict[str, Any] = {"checker": "total-map", "method": "the ends of all ranges", "operations": len(asked)}
-    for (user, _), operation in zip(asked, run.evidence.history.operations, strict=True):
+    details: dict[str, Any] = {
+        "checker": "total-map",
+        "method": "boundary values of all ranges",
+        "operations": len(requests),
+    }
+    for (user, _), operation in zip(requests, run.evidence.history.operations, strict=True):
         shard = shards[user]
         if operation.node != shard or operation.outcome is not (Kind.OK if shard else Kind.FAIL):
-            expected = f"{shard} has this user:" if shard else "Nobody has this user, and whoever asks is to be told:"
-            return Refuted(Anomaly("wrong-shard", (expected, f"  {operation}"), operations=(operation,)), **about)
-    return Upheld(**about)
+            expected = f"This user belongs to {shard}:" if shard else "This user is in no range; the request must fail:"
+            return Refuted(Anomaly("wrong-shard", (expected, f"  {operation}"), operations=(operation,)), **details)
+    return Upheld(**details)
 
 
 trials: Final = partial(Trials, system="orders", workload="customers", faults="storm")
-"""Claims about who is answered in time need runs in which nothing happens to messages."""
+"""The default trials. Claims about response times override `faults`, because they need a reliable network."""
 
 
 CREATED: Final[Mapping[str, Any]] = {"adds": ("create",), "read": "list"}
@@ -158,7 +162,8 @@ _claim: Final = partial(Claim, chapter="sharding")
 CLAIMS: Final = (
     _claim(
         id="sharding.fault_isolation",
-        statement="While a shard is down, operations on the others complete before their clients give up.",
+        statement="Fault isolation: while one shard of the order store is down, operations on the others complete "
+        "within the client timeout.",
         source="guide, 4, Why Sharding: 'Failure of one shard doesn't affect others'",
         by=trials(isolated, faults="crash"),
         antecedent=requests_beside_a_crash,
@@ -166,13 +171,13 @@ CLAIMS: Final = (
     ),
     _claim(
         id="orders.total_map",
-        statement="Each user of the domain has exactly one shard, and whoever asks for another one gets a clear error.",
+        statement="Every valid user id maps to exactly one shard, and a request for any other id returns an error.",
         source=f"{GUIDE}: 'user IDs 1-1000 go to shard 1, 1001-2000 go to shard 2'",
         by=Examination(examine=total_map),
     ),
     _claim(
         id="orders.per_user_linearizable",
-        statement="What is created and read of one user is linearizable.",
+        statement="The operations on each user's orders are linearizable.",
         source=f"{GUIDE}, `CreateOrder`, `GetOrder`, `GetOrdersByUser`",
         by=trials(on_history(GrowOnly())),
         antecedent=crashes_after_creation,
@@ -180,7 +185,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="orders.range_local",
-        statement="A range query visits only the shards that it overlaps, and returns all acknowledged orders in order.",
+        statement="A range query visits only the shards that it overlaps, and returns all acknowledged orders, sorted.",
         source=f"{GUIDE}: 'Efficient for queries like \"users between 1000-2000\"'",
         by=trials(all_of(LocalScans(), on_history(RangeQueries(adds=("create",))))),
         variants=("reference",),
@@ -189,13 +194,13 @@ CLAIMS: Final = (
     _claim(
         id="orders.hot_spot",
         kind="sometimes",
-        statement="One shard gets most of the requests, where one of its users is popular.",
+        statement="Hot spot: one popular user can direct most requests to a single shard.",
         source=f"{GUIDE}: 'Some ranges might be more popular'",
         by=trials(BalancedRequests(actions=GrowOnlyMap.actions), faults="calm"),
     ),
     _claim(
         id="orders.rebalance_loses_nothing",
-        statement="Splitting, merging and moving ranges loses and doubles no acknowledged order.",
+        statement="Splitting, merging and moving ranges neither loses nor duplicates an acknowledged order.",
         source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
         by=trials(all_of(on_history(Set(**CREATED)), on_history(DuplicateFree(**CREATED)))),
         antecedent=arrivals,
@@ -204,7 +209,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="orders.rebalance_blocks_little",
-        statement="While a range moves, each operation on it is answered or refused before its client gives up.",
+        statement="While a range migrates, every operation on it succeeds or is rejected within the client timeout.",
         source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
         by=trials(AnsweredDuringMigration(bound=client_timeout_ns), faults="crash"),
         variants=("reference",),
@@ -212,7 +217,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="orders.durable",
-        statement="An acknowledged order survives crash and restart.",
+        statement="Durability: an acknowledged order survives a crash and restart.",
         source=f"{GUIDE}, `writeToDatabase`",
         by=trials(on_history(Set(**CREATED)), faults="crash"),
         antecedent=crashes_after_creation,

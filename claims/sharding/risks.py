@@ -1,4 +1,4 @@
-"""When claims about shards are at risk: what their antecedents count, and who is owed an answer while a shard is down."""
+"""Antecedents for claims about shards, and the fault isolation checker."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .checkers.placement import before_migration
 
 
 def crashes_after_creation(evidence: Evidence) -> int:
-    """How often a node crashed when something had been created already."""
+    """Count the crashes after the first successful create."""
     created = [
         operation.completed_ns or 0
         for operation in evidence.history.operations
@@ -27,12 +27,12 @@ def crashes_after_creation(evidence: Evidence) -> int:
 
 
 def arrivals(evidence: Evidence) -> int:
-    """How often keys moved to another node."""
+    """Count the completed migrations of keys to another node."""
     return len(evidence.trace.of_kind("moved"))
 
 
 def requests_beside_a_crash(evidence: Evidence) -> int:
-    """How many operations were invoked while a node was down."""
+    """Count the operations invoked while some node was down."""
     outages = [time for times in Timeline(evidence).down.values() for time in times]
     return sum(
         any(down.begin_ns <= (operation.invoked_ns or 0) < down.end_ns for down in outages)
@@ -41,7 +41,7 @@ def requests_beside_a_crash(evidence: Evidence) -> int:
 
 
 def crashes_amid_votes(evidence: Evidence) -> int:
-    """How often a node crashed while one that had voted for a transaction did not know the decision."""
+    """Count the crashes that occurred while some participant was in doubt."""
     open_votes = in_doubt(evidence.trace)
     return sum(
         any(wait.vote.time <= crash.time < wait.known_ns for wait in open_votes)
@@ -50,22 +50,22 @@ def crashes_amid_votes(evidence: Evidence) -> int:
 
 
 def refusals(evidence: Evidence) -> int:
-    """How often a shard voted against a transaction."""
+    """Count the no votes."""
     return sum(note.fact("vote") == "no" for note in evidence.trace.of_kind("prepared"))
 
 
 def isolated(evidence: Evidence) -> Verdict:
-    """Whoever asks for a user of a shard that is up is answered before clients give up, whichever others are down.
+    """Check that requests for a key on a live shard succeed within the client timeout, even if other shards are down.
 
-    Users are judged until they move: after that, clients may have to ask the node that had them before.
+    A key is checked only until it first migrates. After that, a client may have to contact its previous owner.
     """
     nodes = evidence.trace.nodes
     shards = SpanMap(first_spans(nodes, setting(evidence, "span_size")))
 
-    def placed(event: Event) -> Event:
+    def with_owner(event: Event) -> Event:
         if not event.is_client or not isinstance(event.key, int):
             return event
         return replace(event, node=shards.of(event.key).owner or None)
 
-    history = History.of_events(map(placed, before_migration(evidence)), header=evidence.history.header)
+    history = History.of_events(map(with_owner, before_migration(evidence)), header=evidence.history.header)
     return Availability(bound_ns=client_timeout_ns(evidence), nodes=nodes).check(history)

@@ -1,4 +1,4 @@
-"""Claims about transactions across shards: two-phase commit, while nodes crash and messages are lost."""
+"""Claims about cross-shard transactions with two-phase commit, under crashes and message loss."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ from .risks import crashes_amid_votes, refusals
 
 
 def transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """Clients read and write several keys at once, most of which live on different shards.
+    """Plan transactions that read and write several keys, usually on different shards.
 
-    Every value that is written is unique.
+    Written values are unique.
     """
     keys = range(len(stage.nodes) + rng.below(10 - len(stage.nodes)))
     values = iter(range(1, 1_000_000))
@@ -68,27 +68,27 @@ SYSTEM: Final = System(
 
 
 def commits_if_all_agree(evidence: Evidence) -> Verdict:
-    """Whether nothing but a vote, a crash or the end of its patience makes a coordinator abort."""
-    return CommitsIfAllAgree(patience_ns=setting(evidence, "vote_ns"))(evidence)
+    """Check that a coordinator aborts only after a no vote, a crash or its vote timeout."""
+    return CommitsIfAllAgree(timeout_ns=setting(evidence, "vote_ns"))(evidence)
 
 
 def retry_ns(evidence: Evidence) -> int:
-    """How often whoever waits does something about it."""
+    """Return the interval at which a waiting node retries."""
     return setting(evidence, "retry_ns")
 
 
 def round_trip_ns(evidence: Evidence) -> int:
-    """A period, a question and its answer."""
+    """Return one retry interval plus the longest round trip."""
     return retry_ns(evidence) + 2 * DELAY_MAX_NS
 
 
 def decision_ns(evidence: Evidence) -> int:
-    """The patience of a coordinator, and what it takes to ask it then."""
+    """Return the decision bound: the coordinator's vote timeout, two retry intervals and one round trip."""
     return setting(evidence, "vote_ns") + retry_ns(evidence) + round_trip_ns(evidence)
 
 
 trials: Final = partial(Trials, system="transactions", workload="transactions", faults="storm")
-"""All claims but that about blocking share their runs."""
+"""The default trials. All claims except `txn.blocking` share their runs."""
 
 
 GUIDE: Final = "guide, 4, Sharding: 'maintaining ACID across shards'"
@@ -99,14 +99,15 @@ _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))
 CLAIMS: Final = (
     _claim(
         id="txn.strictly_serializable",
-        statement="Transactions are strictly serializable: one order in real time, one after the other, explains all that they read.",
+        statement="Strict serializability: all reads are explained by one serial order of the transactions that "
+        "respects real time.",
         source=f"{GUIDE}; Papadimitriou, 'The Serializability of Concurrent Database Updates'",
         by=trials(on_history(Linearizable(MultiRegister()))),
         killers=("takes-no-locks",),
     ),
     _claim(
         id="txn.ac1",
-        statement="All shards that reach a decision on a transaction reach the same one.",
+        statement="AC1 (agreement): all shards that decide a transaction reach the same decision.",
         source=f"{GUIDE}; {BOOK}, AC1",
         by=trials(on_trace(DecidesAlike())),
         antecedent=crashes_amid_votes,
@@ -114,7 +115,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="txn.ac2",
-        statement="No shard reverses its decision on a transaction.",
+        statement="AC2 (irrevocability): no shard reverses its decision on a transaction.",
         source=f"{GUIDE}; {BOOK}, AC2",
         by=trials(on_trace(DecidesForGood())),
         antecedent=crashes_amid_votes,
@@ -122,7 +123,7 @@ CLAIMS: Final = (
     ),
     _claim(
         id="txn.ac3",
-        statement="A transaction is committed only if all its shards have voted for it.",
+        statement="AC3 (commit validity): a transaction commits only if all participants voted yes.",
         source=f"{GUIDE}; {BOOK}, AC3",
         by=trials(on_trace(CommitsUnanimously())),
         antecedent=refusals,
@@ -130,7 +131,8 @@ CLAIMS: Final = (
     ),
     _claim(
         id="txn.ac4",
-        statement="If all shards vote for a transaction, nothing fails and no time is up, it is committed.",
+        statement="AC4 (non-triviality): a transaction commits if all participants vote yes and there is no failure "
+        "or timeout.",
         source=f"{GUIDE}; {BOOK}, AC4",
         by=trials(commits_if_all_agree),
         killers=("aborts-anyway",),
@@ -138,15 +140,16 @@ CLAIMS: Final = (
     _claim(
         id="txn.ac5",
         kind="eventually",
-        statement="Once all failures are repaired, every shard that has voted for a transaction comes to know the decision.",
+        statement="AC5 (termination): once all failures are repaired, every participant that voted yes learns the "
+        "decision.",
         source=f"{GUIDE}; {BOOK}, AC5",
         by=trials(DecidesInTheEnd(bound=decision_ns, period=retry_ns)),
-        bound="the coordinator's patience, two periods, a question and its answer",
+        bound="the coordinator's vote timeout, two retry intervals and one round trip",
         killers=("never-asks", "vote-not-persisted"),
     ),
     _claim(
         id="txn.refines",
-        statement="What the nodes do for a transaction is a run of two-phase commit, as it is specified.",
+        statement="Refinement: the trace of each transaction is a behavior of the two-phase commit specification.",
         source="Gray and Lamport, Consensus on Transaction Commit, 3",
         by=trials(Refines(TWO_PHASE)),
         antecedent=crashes_amid_votes,
@@ -154,7 +157,8 @@ CLAIMS: Final = (
     _claim(
         id="txn.blocking",
         kind="sometimes",
-        statement="Because a coordinator has crashed, shards that have voted for a transaction wait, and keep its keys locked.",
+        statement="Two-phase commit is blocking: after a coordinator crash, prepared participants can be left waiting "
+        "with their locks held.",
         source=f"{BOOK} and 7.4; the guide does not say it",
         by=trials(DecidesWithoutCoordinator(bound=round_trip_ns), faults="crash", blames=frozenset({"crash"})),
     ),

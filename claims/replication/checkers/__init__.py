@@ -1,1 +1,1 @@
-"""Checkers that the claims about replication alone need."""
+"""Checkers used only by the replication claims."""

@@ -1,7 +1,7 @@
-"""Primary and replicas: whether a replica's state is one that its primary had, and whether they end with the same.
+"""Checkers for primary-backup replication: consistent prefix, convergence to the primary, and local writes.
 
-Judged from the notes `state` and `leads`; states are equal where their digests are. Who has noted that it leads is a
-primary until it notes a higher term, or crashes.
+They read the `state` and `leads` notes. Two states are equal if their digests are. A node is a primary from its
+`leads` note until it notes a higher term or crashes.
 """
 
 from __future__ import annotations
@@ -22,17 +22,17 @@ from ....histories.history import History
 from ....histories.trace import LIFECYCLE, Note, Trace
 from ....histories.values import identity
 
-RULE = "A replica goes through states that the primary had, in their order."
+RULE = "A replica must pass through states of the primary, in the primary's order."
 
 
 class Primaries:
-    """Who is a primary, as far as the notes so far say."""
+    """Tracks which nodes are currently primaries."""
 
     def __init__(self) -> None:
         self._terms: dict[str, int] = {}
 
     def observe(self, note: Note) -> None:
-        """Take in a note."""
+        """Process the next note."""
         if note.kind == "leads":
             self._terms[note.node] = number(note, "term")
         elif note.kind in LIFECYCLE or (note.kind == "term" and number(note, "term") > self._terms.get(note.node, 0)):
@@ -43,19 +43,19 @@ class Primaries:
 
     @property
     def latest(self) -> str | None:
-        """The primary of the highest term."""
+        """The primary with the highest term, or None if there is no primary."""
         return max(self._terms, key=lambda node: self._terms[node], default=None)
 
 
 class PastStates(SafetyProperty):
-    """A replica's state is some past state of the primary, and none that comes before the one that it had.
+    """Consistent prefix: a replica's state is a past state of the primary, and is no earlier than its own previous state.
 
-    A replica that starts again may begin further back.
+    A replica may resume from an earlier state after a restart.
     """
 
     name = "past-states"
-    looks_at = ("leads", "state")
-    heeds = frozenset({"leads", "term", "state", *LIFECYCLE})
+    required_notes = ("leads", "state")
+    observed_notes = frozenset({"leads", "term", "state", *LIFECYCLE})
 
     def _begin(self) -> None:
         self._primaries = Primaries()
@@ -65,7 +65,7 @@ class PastStates(SafetyProperty):
         self._before: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; a replica's state is looked for among those that a primary has noted."""
+        """Record a primary's state, or look up a replica's state among those recorded."""
         self._primaries.observe(note)
         if note.kind in LIFECYCLE:
             self._at.pop(note.node, None)
@@ -79,61 +79,62 @@ class PastStates(SafetyProperty):
         return self._follow(note, self._places.get(state, []))
 
     def _follow(self, note: Note, places: list[int]) -> Anomaly | None:
-        """The earliest place that comes no sooner than the one before leaves most to what follows."""
+        """Match the state greedily to its earliest position that is not before the replica's previous match."""
         self.judged += 1
         at = bisect_left(places, self._at.get(note.node, 0))
         if at == len(places):
-            return self._stray(note, places)
+            return self._explain(note, places)
         self._at[note.node] = places[at]
         self._before[note.node] = note
         return None
 
-    def _stray(self, note: Note, places: list[int]) -> Anomaly:
+    def _explain(self, note: Note, places: list[int]) -> Anomaly:
         before = [self._before[note.node]] if note.node in self._before else []
         if places:
-            headline = f"{note.node} goes back to a state that the primary had before:"
+            headline = f"{note.node} returns to an earlier state of the primary:"
             return tell("goes-back", headline, self._past[places[-1]], *before, note, because=RULE)
         headline = f"{note.node} is in a state that no primary has been in:"
         return tell("no-past-state", headline, *self._past[-1:], *before, note, because=RULE)
 
 
 class _State(NamedTuple):
-    """What a node holds: the note that says so, and since when nothing else was there."""
+    """A node's current state: the note that reported it, and the time since which it has not changed."""
 
     note: Note
     since_ns: int
 
 
 class EndsAsPrimary(Timely):
-    """After the heal every node comes to the state of the primary, within the bound from its last change, and stays there.
+    """Convergence: after the heal, every node reaches the primary's state and stays in it.
 
-    Nodes that are down at the end owe nothing.
+    The bound counts from the heal or the primary's last change, whichever is later. Nodes that are down at the end are
+    exempt.
     """
 
     name: ClassVar[str] = "ends-as-primary"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on the node that comes last."""
+        """Check the node that converged last."""
         healed = Timeline(evidence).heal_ns
         if healed is None:
-            return Undecided("nothing to judge: the history tells of no heal", checker=self.name)
+            return Undecided("nothing to check: the history has no heal phase", checker=self.name)
         primary, states = last_states(evidence.trace)
         if primary is None or primary not in states:
-            return Undecided("nothing to judge: in the end there is no primary", checker=self.name)
+            return Undecided("nothing to check: there is no primary at the end of the run", checker=self.name)
         goal = states[primary]
         since_ns = max(healed, goal.since_ns)
         deadline = self.deadline(evidence, since_ns)
         for node, state in states.items():
             if identity(state.note.fact("digest")) != identity(goal.note.fact("digest")):
-                what = f"the state of {primary}, the primary, at {node}"
+                what = f"convergence of {node} to the state of primary {primary}"
                 return deadline.missing(what, facts=(goal.note, state.note))
         last = max(states.values(), key=lambda state: state.since_ns)
-        what = f"the state of {primary}, the primary, at {last.note.node}"
+        what = f"convergence of {last.note.node} to the state of primary {primary}"
         return deadline.verdict(what, last.since_ns, facts=(goal.note, last.note))
 
 
 def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, Mapping[str, _State]]:
-    """The latest primary, and the state of each node that is up: at the end of the trace, or at that time."""
+    """Return the latest primary and the state of each live node, at `until_ns` or else at the end of the trace."""
     primaries, states = Primaries(), dict[str, _State]()
     for note in trace:
         if until_ns is not None and note.time > until_ns:
@@ -151,38 +152,42 @@ def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, 
 
 @dataclass(frozen=True, kw_only=True)
 class TakenWhereAsked:
-    """Every operation of these actions that was sent to a named node was answered by it, and not refused.
+    """Checks that a node handles the operations sent to it, without rejecting or forwarding them. Takes O(n) time.
 
-    An operation that nobody answered is left aside: that node may have been down. O(n).
+    Pending operations are ignored, because the node may have been down.
 
     Attributes:
-        actions: those that every node has to take.
+        actions: The actions that every node must accept.
     """
 
     actions: Collection[str]
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict; the first operation that went elsewhere refutes."""
-        asked = [
+        """Check the history. The first operation that was rejected or handled by another node refutes."""
+        requests = [
             (operation, node)
             for operation in history.operations
             if operation.action in self.actions and (node := history[operation.invocation].node) is not None
         ]
-        about: dict[str, Any] = {
+        details: dict[str, Any] = {
             "checker": "taken-where-asked",
-            "method": "who was asked, and who answered",
-            "operations": len(asked),
-            "evidence": {"nodes": len({node for _, node in asked})},
+            "method": "comparison of the requested and responding nodes",
+            "operations": len(requests),
+            "evidence": {"nodes": len({node for _, node in requests})},
         }
-        for operation, node in asked:
+        for operation, node in requests:
             if operation.outcome is Kind.FAIL:
-                return Refuted(_elsewhere("refused", operation, node, f"{node} refused it"), **about)
+                return Refuted(_elsewhere("refused", operation, node, f"{node} rejected it"), **details)
             if operation.outcome is Kind.OK and operation.node != node:
-                return Refuted(_elsewhere("taken-elsewhere", operation, node, f"{operation.node} answered"), **about)
-        if all(operation.is_pending for operation, _ in asked):
-            return Undecided("no operation that names a node was answered", is_vacuous=True, **about)
-        return Upheld(**about)
+                return Refuted(
+                    _elsewhere("taken-elsewhere", operation, node, f"{operation.node} responded instead"), **details
+                )
+        if all(operation.is_pending for operation, _ in requests):
+            return Undecided("no operation sent to a specific node completed", is_vacuous=True, **details)
+        return Upheld(**details)
 
 
-def _elsewhere(kind: str, operation: Operation, node: str, became: str) -> Anomaly:
-    return Anomaly(kind=kind, story=(f"{node} was asked for this:", f"  {operation}", became), operations=(operation,))
+def _elsewhere(kind: str, operation: Operation, node: str, outcome: str) -> Anomaly:
+    return Anomaly(
+        kind=kind, story=(f"This operation was sent to {node}:", f"  {operation}", outcome), operations=(operation,)
+    )

@@ -1,4 +1,4 @@
-"""What readers of replicas are owed: an answer while the primary is down, the same by key and by search, and none that ends them."""
+"""Checkers for reads from replicas: availability without the primary, search/get agreement, and no client crashes."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from ....histories.values import identity, to_json
 
 
 class AnswersWithoutPrimary:
-    """An operation that begins when the primary is down, and most nodes are up, is answered within the bound.
+    """Checks that an operation invoked while the primary is down and a majority is up succeeds within the bound.
 
-    The primary is who noted `leads` last; it is down from its crash until somebody leads again. This is for runs in which
-    nothing but crashes happens to the system.
+    The primary is the last node to note `leads`. It counts as down from its crash until the next `leads` note. Use
+    this checker only on runs whose only faults are crashes.
 
     Attributes:
-        actions: those of the operations that need no primary; what has an argument asks for more, and is left aside.
-        bound: how long an answer may take.
+        actions: The actions that need no primary. Operations with an argument (a staleness bound) are ignored.
+        bound: The maximum response time.
     """
 
     name: ClassVar[str] = "answers-without-primary"
@@ -36,30 +36,30 @@ class AnswersWithoutPrimary:
         self.actions, self.bound = actions, bound
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Refuted by the first operation that nobody answered in time."""
+        """Check the run. The first operation that does not succeed in time refutes."""
         bound_ns, until_ns = nanoseconds(self.bound, evidence), Timeline(evidence).ended_ns
-        judged = 0
-        for operation, crash in self._owed(evidence, bound_ns):
+        checked = 0
+        for operation, crash in self._required(evidence, bound_ns):
             waited_ns = min(operation.completed_ns or until_ns, until_ns) - (operation.invoked_ns or 0)
-            is_answered = operation.outcome is Kind.OK and waited_ns <= bound_ns
-            judged += is_answered
-            if not is_answered and (operation.outcome is Kind.FAIL or waited_ns >= bound_ns):
+            succeeded = operation.outcome is Kind.OK and waited_ns <= bound_ns
+            checked += succeeded
+            if not succeeded and (operation.outcome is Kind.FAIL or waited_ns >= bound_ns):
                 began, waited = milliseconds(operation.invoked_ns or 0), milliseconds(waited_ns)
-                story = (
-                    "The primary is down, and most nodes are up:",
+                explanation = (
+                    "The primary is down and a majority of nodes is up:",
                     quote(crash),
-                    f"This began at {began}, and had no answer for {waited}; one may take {milliseconds(bound_ns)}:",
+                    f"This operation, invoked at {began}, had not succeeded after {waited} (limit: {milliseconds(bound_ns)}):",
                     f"  {operation}",
                 )
-                anomaly = Anomaly("unanswered", story, operations=(operation,), facts=(crash,))
-                return Refuted(anomaly, checker=self.name, method="times of answers")
-        if not judged:
-            reason = "nothing to judge: nobody asked while the primary was down, and most nodes were up"
-            return Undecided(reason, is_vacuous=True, checker=self.name, method="times of answers")
-        return Upheld(checker=self.name, method="times of answers", operations=judged, evidence={"bound_ns": bound_ns})
+                anomaly = Anomaly("unanswered", explanation, operations=(operation,), facts=(crash,))
+                return Refuted(anomaly, checker=self.name, method="response times")
+        if not checked:
+            reason = "nothing to check: no request was made while the primary was down and a majority was up"
+            return Undecided(reason, is_vacuous=True, checker=self.name, method="response times")
+        return Upheld(checker=self.name, method="response times", operations=checked, evidence={"bound_ns": bound_ns})
 
-    def _owed(self, evidence: Evidence, bound_ns: int) -> Iterator[tuple[Operation, Note]]:
-        """The operations that began while the primary was down, with its crash, where most nodes were up all the time."""
+    def _required(self, evidence: Evidence, bound_ns: int) -> Iterator[tuple[Operation, Note]]:
+        """Yield each operation invoked during a primary outage, with the crash, if a majority was up for the whole bound."""
         trace = evidence.trace
         outages, down = list(_outages(trace)), Timeline(evidence).down
         for operation in evidence.history.operations:
@@ -73,7 +73,7 @@ class AnswersWithoutPrimary:
 
 
 def _outages(trace: Trace) -> Iterator[tuple[Note, int]]:
-    """Each crash of a primary, and when somebody led again."""
+    """Yield each crash of a primary with the time of the next `leads` note."""
     primary, crash = "", None
     for note in trace.of_kind("leads", "crash"):
         if note.kind == "leads":
@@ -87,40 +87,41 @@ def _outages(trace: Trace) -> Iterator[tuple[Note, int]]:
 
 
 class SearchMatchesGet:
-    """A `search` and a `get` of one session, one after the other at one node whose state does not change, agree.
+    """Checks that consecutive `search` and `get` operations of a session agree if the node's state did not change.
 
-    A `get` answers with the thing of its key, which begins with its name, or with null; a search with all things whose
-    name holds its word, in any case, each with its key before it. The notes `state` tell when the state of a node changes.
+    A `get` returns null or the item, a tuple that starts with its name. A `search` returns all items whose name
+    contains
+    the word, ignoring case, each prefixed with its key. State changes are read from the `state` notes.
     """
 
     name: ClassVar[str] = "search-matches-get"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Refuted by the first pair that does not agree."""
-        judged = 0
+        """Check the run. The first pair that disagrees refutes."""
+        checked = 0
         for search, get in _pairs(evidence):
-            judged += 1
+            checked += 1
             differs = _difference(search, get)
             if differs:
                 first, second = sorted((search, get), key=lambda operation: operation.began)
-                story = (
-                    f"One session asks {get.node} twice, and the state of {get.node} does not change in between:",
+                explanation = (
+                    f"One session queries {get.node} twice, with no state change in between:",
                     *(f"  {operation}" for operation in (first, second)),
                     differs,
                 )
-                anomaly = Anomaly("search-differs", story, operations=(first, second))
-                return Refuted(anomaly, checker=self.name, method="neighbours in a session")
-        if not judged:
-            reason = "nothing to judge: no search next to a get at a node that stayed as it was"
-            return Undecided(reason, is_vacuous=True, checker=self.name, method="neighbours in a session")
-        return Upheld(checker=self.name, method="neighbours in a session", operations=2 * judged)
+                anomaly = Anomaly("search-differs", explanation, operations=(first, second))
+                return Refuted(anomaly, checker=self.name, method="consecutive operations of a session")
+        if not checked:
+            reason = "nothing to check: no search was adjacent to a get at a node whose state did not change"
+            return Undecided(reason, is_vacuous=True, checker=self.name, method="consecutive operations of a session")
+        return Upheld(checker=self.name, method="consecutive operations of a session", operations=2 * checked)
 
 
 def _pairs(evidence: Evidence) -> Iterator[tuple[Operation, Operation]]:
-    """Each search with the get before or after it, answered by one node that noted no change since the first began."""
+    """Yield each search with an adjacent get, if one node served both and its state did not change meanwhile."""
     changes = _changes(evidence.trace)
-    for mine in by_session(evidence.history.operations):
-        for one, other in pairwise(mine):
+    for session in by_session(evidence.history.operations):
+        for one, other in pairwise(session):
             times = changes.get(one.node or "", [])
             since, until = one.invoked_ns or 0, other.completed_ns or 0
             if (
@@ -133,7 +134,7 @@ def _pairs(evidence: Evidence) -> Iterator[tuple[Operation, Operation]]:
 
 
 def _changes(trace: Trace) -> dict[str, list[int]]:
-    """When the state of each node changed."""
+    """Return the times at which each node's state changed."""
     found: dict[str, list[int]] = {}
     for note in trace.of_kind("state", *LIFECYCLE):
         found.setdefault(note.node, []).append(note.time)
@@ -141,33 +142,33 @@ def _changes(trace: Trace) -> dict[str, list[int]]:
 
 
 def _difference(search: Operation, get: Operation) -> str:
-    """In what the two do not agree, if so."""
-    word, key, thing = str(search.key), to_json(get.key), get.result
+    """Describe how the two results disagree, or return "" if they agree."""
+    word, key, item = str(search.key), to_json(get.key), get.result
     listed: Any = search.result
     found = next((each for each in listed if identity(each[0]) == identity(get.key)), None)
-    is_meant = isinstance(thing, tuple) and word.lower() in str(thing[0]).lower()
+    matches = isinstance(item, tuple) and word.lower() in str(item[0]).lower()
     if found is None:
-        return f"The search does not find {key}, whose name holds {to_json(word)}" if is_meant else ""
-    if identity(found[1:]) != identity(thing):
-        return f"They show {key} in two states"
-    return "" if is_meant else f"The search finds {key}, whose name does not hold {to_json(word)}"
+        return f"The search misses {key}, whose name contains {to_json(word)}" if matches else ""
+    if identity(found[1:]) != identity(item):
+        return f"The search and the get return different values for {key}"
+    return "" if matches else f"The search returns {key}, whose name does not contain {to_json(word)}"
 
 
 class ClientsSurvive(SafetyProperty):
-    """No client crashes: faults hit nodes, so whoever else crashes does so by its own code.
+    """No client crashes. Faults are injected only into nodes, so a client crash is caused by the client's own code.
 
-    This is for clusters that nobody joins.
+    Use this checker only on clusters that no node joins.
     """
 
     name = "clients-survive"
-    looks_at = ("crash",)
-    heeds = frozenset({"crash"})
+    required_notes = ("crash",)
+    observed_notes = frozenset({"crash"})
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note."""
+        """Report a crash of any process that is not a node."""
         self.judged += note.kind == "crash"
         if note.kind != "crash" or note.node in self.nodes:
             return None
         return tell(
-            "client-crashed", f"{note.node} is a client, and crashes:", note, because="No answer ends a client."
+            "client-crashed", f"Client {note.node} crashes:", note, because="A response must not crash the client."
         )

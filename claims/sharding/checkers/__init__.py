@@ -1,1 +1,1 @@
-"""Checkers that the claims about sharding alone need."""
+"""Checkers used only by the sharding claims."""

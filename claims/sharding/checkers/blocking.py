@@ -1,4 +1,4 @@
-"""Whether those who have voted for a transaction come to know the decision: `prepared` and `concluded` again, by time."""
+"""Liveness checkers for atomic commitment, based on the times of the `prepared` and `concluded` notes."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from ....histories.values import Value
 
 
 class InDoubt(NamedTuple):
-    """A participant that has voted yes, until it knows the decision; None: it never does."""
+    """A participant's uncertainty period: from its yes vote until it learns the decision (None if it never does)."""
 
     vote: Note
     conclusion: Note | None
 
     @property
     def known_ns(self) -> int:
-        """When it knows the decision; later than everything, if it never does."""
+        """The time at which the participant learns the decision, or `FOREVER` if it never does."""
         return self.conclusion.time if self.conclusion else FOR_EVER
 
 
 def in_doubt(trace: Trace) -> list[InDoubt]:
-    """All of them, in the order of the votes."""
+    """Return all uncertainty periods, ordered by the time of the vote."""
     open_votes: dict[tuple[str, Value], Note] = {}
     found: list[InDoubt] = []
     for note in trace.of_kind("prepared", "concluded"):
@@ -41,23 +41,23 @@ def in_doubt(trace: Trace) -> list[InDoubt]:
 
 
 class DecidesInTheEnd(Timely):
-    """AC5: once all failures are repaired, whoever has voted for a transaction comes to know the decision.
+    """AC5: once all failures are repaired, every participant that voted yes learns the decision.
 
     Attributes:
-        bound: how long that may take, from the vote or from the heal on.
-        period: see `checkers.runs.deadline`.
+        bound: The time allowed, from the vote or the heal, whichever is later.
+        period: See `checkers.runs.deadline`.
     """
 
     name: ClassVar[str] = "decides-in-the-end"
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on whoever waited for longest, of those who waited after the heal."""
+        """Check the participant that was in doubt the longest after the heal."""
         healed = Timeline(evidence).heal_ns
         if healed is None:
-            return Undecided("nothing to judge: the history tells of no heal", checker=self.name, method=METHOD)
+            return Undecided("nothing to check: the history has no heal phase", checker=self.name, method=METHOD)
         late = [wait for wait in in_doubt(evidence.trace) if wait.known_ns > healed]
         if not late:
-            reason = "nothing to judge: nobody waited for a decision after the heal"
+            reason = "nothing to check: no participant was in doubt after the heal"
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
         longest = max(late, key=lambda wait: wait.known_ns - max(healed, wait.vote.time))
         since_ns = max(healed, longest.vote.time)
@@ -67,13 +67,13 @@ class DecidesInTheEnd(Timely):
 
 
 class DecidesWithoutCoordinator:
-    """While the coordinator of a transaction is down, those who have voted for it come to know the decision nevertheless.
+    """Non-blocking commitment: participants that voted yes learn the decision even while the coordinator is down.
 
-    A protocol for which this does not hold is called blocking (Bernstein, Hadzilacos and Goodman, 7.3). Who is down itself is
-    not counted.
+    A protocol without this property is blocking (Bernstein, Hadzilacos and Goodman, 7.3). Participants that are down
+    themselves are exempt.
 
     Attributes:
-        bound: how long they may take, from the crash of the coordinator on.
+        bound: The time allowed, from the coordinator's crash.
     """
 
     name: ClassVar[str] = "decides-without-coordinator"
@@ -82,24 +82,26 @@ class DecidesWithoutCoordinator:
         self.bound = bound
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Refuted by the first participant that waited for longer, and for as long as the coordinator was down."""
+        """Check the run. A participant that stays in doubt throughout a coordinator outage longer than the bound refutes."""
         bound_ns = nanoseconds(self.bound, evidence)
-        judged = 0
-        for wait, crash, back_ns in _abandoned(evidence):
+        checked = 0
+        for wait, crash, back_ns in _coordinator_outages(evidence):
             if back_ns - crash.time <= bound_ns:
                 continue
-            judged += 1
+            checked += 1
             if wait.known_ns > back_ns:
                 anomaly = _blocked(wait.vote, crash, back_ns, bound_ns)
                 return Refuted(anomaly, checker=self.name, method=METHOD, evidence={"bound_ns": bound_ns})
-        if not judged:
-            reason = "nothing to judge: no coordinator was down for long while somebody waited for its decision"
+        if not checked:
+            reason = (
+                "nothing to check: no coordinator was down for longer than the bound while a participant was in doubt"
+            )
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
-        return Upheld(checker=self.name, method=METHOD, evidence={"bound_ns": bound_ns, "judged": judged})
+        return Upheld(checker=self.name, method=METHOD, evidence={"bound_ns": bound_ns, "judged": checked})
 
 
-def _abandoned(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, int]]:
-    """Each wait in which the coordinator crashes, with the crash, and until when it is down. The voter is up until then."""
+def _coordinator_outages(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, int]]:
+    """Yield (uncertainty period, coordinator crash, end of outage) for participants that stay up through the outage."""
     trace, timeline = evidence.trace, Timeline(evidence)
     coordinators = {note.fact("transaction"): note.node for note in trace.of_kind("enlisted")}
     crashes, down = trace.of_kind("crash"), timeline.down
@@ -116,11 +118,11 @@ def _abandoned(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, int]]:
 
 
 def _blocked(vote: Note, crash: Note, back_ns: int, bound_ns: int) -> Anomaly:
-    story = (
-        f"{vote.node} has voted for {vote.fact('transaction')}, and its coordinator crashes:",
+    explanation = (
+        f"{vote.node} votes yes on {vote.fact('transaction')}, and then the coordinator crashes:",
         quote(vote),
         quote(crash),
-        f"{crash.node} is down until {milliseconds(back_ns)}, and {vote.node} does not know the decision until then.",
-        f"To ask others, and to be answered, takes {milliseconds(bound_ns)} at most.",
+        f"{crash.node} is down until {milliseconds(back_ns)}, and {vote.node} stays in doubt for that whole time.",
+        f"Querying the other participants takes at most {milliseconds(bound_ns)}.",
     )
-    return Anomaly("blocked", story, facts=(vote, crash))
+    return Anomaly("blocked", explanation, facts=(vote, crash))

@@ -1,4 +1,4 @@
-"""Caches: values are kept for their time and no longer, and a full shard gives up what it should."""
+"""Checkers for caches: TTL expiry, hit rate, capacity and eviction policy."""
 
 from __future__ import annotations
 
@@ -22,18 +22,18 @@ GETS: Final = frozenset({"get", "read"})
 
 @dataclass(frozen=True, kw_only=True)
 class Expires:
-    """No get that begins later than `ttl_ns` after the end of a set reads its value. O(n).
+    """Checks that no get invoked more than `ttl_ns` after a set completed returns that set's value. Takes O(n) time.
 
-    Values have to be unique in their key; one that was set twice stands for its last set.
+    Values should be unique per key. A value that was set twice is attributed to its last set.
 
     Attributes:
-        ttl_ns: for how long values are kept, with what clocks may be off.
+        ttl_ns: The time to live, including any allowance for clock error.
     """
 
     ttl_ns: int
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict."""
+        """Check the history."""
         sets: dict[Hashable, Operation] = {}
         latest: dict[Hashable, int] = {}
         late = 0
@@ -47,153 +47,162 @@ class Expires:
                 age = 0 if read is None else operation.invoked_ns - (read.completed_ns or 0)
                 if read is not None and age > self.ttl_ns:
                     return Refuted(self._expired(read, operation, age), checker="expires", operations=late)
-        vacuous = "" if late else "nobody asked for a value that had expired"
+        vacuous = "" if late else "no get requested an expired value"
         return conclude(vacuous=vacuous, checker="expires", operations=late)
 
     def _expired(self, read: Operation, get: Operation, age_ns: int) -> Anomaly:
-        story = (
-            f"{read} ended at {milliseconds(read.completed_ns or 0)}, and the value was to be kept for {milliseconds(self.ttl_ns)}",
-            f"{get} began {milliseconds(age_ns)} after that",
+        explanation = (
+            f"{read} completed at {milliseconds(read.completed_ns or 0)}, with a TTL of {milliseconds(self.ttl_ns)}",
+            f"{get} was invoked {milliseconds(age_ns)} later",
         )
-        return Anomaly("expired", story, operations=(read, get))
+        return Anomaly("expired", explanation, operations=(read, get))
 
 
 @dataclass(frozen=True, kw_only=True)
 class Hits:
-    """In times without faults at least a share of the gets find what was set last.
+    """Checks that the hit rate after the heal is at least `share`.
 
-    Counted are gets of a key that was set after the heal, that nobody deletes since, and whose time is not over; and only
-    as long as all keys that were touched since the set have room on one shard. Fewer than `enough` of them say nothing.
+    A get is eligible if its key was set after the heal, is not deleted after the heal and has not expired, and if all
+    keys touched since the set fit in one shard. With fewer than `gets_min` eligible gets, the verdict is vacuous.
 
     Attributes:
-        ttl_ns: for how long values are kept.
-        capacity: how many keys a shard has room for.
-        share: of the gets that must find something.
-        enough: how many gets there have to be.
+        ttl_ns: The time to live.
+        capacity: The number of keys that a shard can hold.
+        share: The minimum fraction of eligible gets that must hit.
+        gets_min: The minimum number of eligible gets.
     """
 
     ttl_ns: int
     capacity: int
     share: float = 0.5
-    enough: int = 4
+    gets_min: int = 4
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict."""
+        """Check the history."""
         heal = Timeline(Evidence(history)).heal_ns
         if heal is None:
-            return Undecided("there is no phase heal with a time", checker="hits")
+            return Undecided("the history has no heal phase with a timestamp", checker="hits")
         since = [each for each in history.operations if (each.invoked_ns or 0) > heal]
         deleted = {identity(each.key) for each in since if each.action == "delete"}
         sets = [each for each in since if each.action in SETS and each.outcome is Kind.OK]
         gets = [each for each in since if each.action in GETS and each.outcome is Kind.OK]
-        owed = [get for get in gets if identity(get.key) not in deleted and self._is_owed(get, sets, since)]
-        missed = [get for get in owed if get.result is None]
-        about: dict[str, Any] = {"checker": "hits", "operations": len(owed), "evidence": {"missed": len(missed)}}
-        if len(owed) < self.enough:
-            reason = f"{len(owed)} gets after the heal were owed a value, of {self.enough} that it takes"
-            return Undecided(reason, is_vacuous=True, **about)
-        if len(owed) - len(missed) < self.share * len(owed):
-            story = (
-                f"{len(owed)} gets after the heal asked for what had been set since, and {len(missed)} found nothing:",
+        eligible = [get for get in gets if identity(get.key) not in deleted and self._should_hit(get, sets, since)]
+        missed = [get for get in eligible if get.result is None]
+        details: dict[str, Any] = {"checker": "hits", "operations": len(eligible), "evidence": {"missed": len(missed)}}
+        if len(eligible) < self.gets_min:
+            reason = f"only {len(eligible)} gets after the heal were expected to hit; {self.gets_min} are needed"
+            return Undecided(reason, is_vacuous=True, **details)
+        if len(eligible) - len(missed) < self.share * len(eligible):
+            explanation = (
+                f"Of {len(eligible)} gets for keys that were set after the heal, {len(missed)} missed:",
                 *(f"  {get}" for get in missed[:3]),
             )
-            return Refuted(Anomaly("forgetful", story, operations=tuple(missed)), **about)
-        return Upheld(**about)
+            return Refuted(Anomaly("forgetful", explanation, operations=tuple(missed)), **details)
+        return Upheld(**details)
 
-    def _is_owed(self, get: Operation, sets: Sequence[Operation], since: Sequence[Operation]) -> bool:
-        mine = (each for each in reversed(sets) if identity(each.key) == identity(get.key) and each.precedes(get))
-        last = next(mine, None)
+    def _should_hit(self, get: Operation, sets: Sequence[Operation], since: Sequence[Operation]) -> bool:
+        earlier_sets = (
+            each for each in reversed(sets) if identity(each.key) == identity(get.key) and each.precedes(get)
+        )
+        last = next(earlier_sets, None)
         if last is None or (get.completed_ns or 0) >= (last.invoked_ns or 0) + self.ttl_ns:
             return False
         touched = {identity(each.key) for each in since if not each.precedes(last) and not get.precedes(each)}
         return len(touched) <= self.capacity
 
 
-# --- what a full cache gives up, judged from what its shards note: `cached`, `used`, `dropped` and `evicted`
+# --- eviction, checked from the shards' `cached`, `used`, `dropped` and `evicted` notes
 
 
 class CacheProperty(SafetyProperty):
-    """Follows what each shard holds: the key and the note that touched it last, the least recently used one first."""
+    """Base class that tracks each shard's entries in LRU order, as a map from key to the note that last touched it."""
 
-    heeds = frozenset({"cached", "used", "dropped", "evicted", *LIFECYCLE})
-    looks_at = ("evicted",)
+    observed_notes = frozenset({"cached", "used", "dropped", "evicted", *LIFECYCLE})
+    required_notes = ("evicted",)
 
     def _begin(self) -> None:
         self._held: dict[str, dict[Hashable, Note]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a note; it is looked at before the shelf changes."""
+        """Check the note against the shard's current entries, then apply it."""
         if note.kind in LIFECYCLE:
             self._held.pop(note.node, None)
             return None
         held = self._held.setdefault(note.node, {})
-        found = self.look(note, held)
+        found = self.check_note(note, held)
         held.pop(identity(note.fact("key")), None)
         if note.kind in {"cached", "used"}:
             held[identity(note.fact("key"))] = note
         return found
 
-    def look(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
-        """What there is to say against it."""
+    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+        """Return the violation that `note` causes, given the shard's entries before it, or None."""
         raise NotImplementedError
 
 
 class EvictsLeastRecentlyUsed(CacheProperty):
-    """The entry that has to go is the one of its shard that nobody has cached or used for the longest time."""
+    """LRU eviction: a shard evicts the entry that was least recently cached or used."""
 
     name = "evicts-least-recently-used"
 
-    def look(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
-        """Hold an eviction against the first of the shelf."""
+    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+        """Compare the evicted key with the least recently used one."""
         if note.kind != "evicted" or not held:
             return None
         self.judged += 1
         oldest, (evicted, first) = next(iter(held.values())), (identity(note.fact("key")), next(iter(held)))
         if evicted == first or evicted not in held:
             return None
-        headline = f"{note.node} evicts {_key(note)}, and {_key(oldest)} was not used for longer:"
+        headline = f"{note.node} evicts {_key(note)}, but {_key(oldest)} was used less recently:"
         return tell(
-            "evicts-another", headline, oldest, held[evicted], note, because="The least recently used goes first."
+            "evicts-another",
+            headline,
+            oldest,
+            held[evicted],
+            note,
+            because="LRU must evict the least recently used entry.",
         )
 
 
 class EvictsForNewcomers(CacheProperty):
-    """Nothing has to go for an entry that takes the place of its own older value."""
+    """Overwriting an existing key evicts no entry."""
 
     name = "evicts-for-newcomers"
 
-    def look(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
-        """Hold an eviction against what it makes room for."""
+    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+        """Check that the key that caused an eviction is new to the shard."""
         if note.kind != "evicted":
             return None
         self.judged += 1
         known = held.get(identity(note.fact("for_key")))
         if known is None:
             return None
-        headline = f"{note.node} evicts {_key(note)} for {to_json(note.fact('for_key'))}, which it has already:"
-        return tell("evicts-on-update", headline, known, note, because="An update needs no room.")
+        headline = f"{note.node} evicts {_key(note)} to store {to_json(note.fact('for_key'))}, which it already holds:"
+        return tell(
+            "evicts-on-update", headline, known, note, because="Overwriting a key needs no additional capacity."
+        )
 
 
 class WithinCapacity(CacheProperty):
-    """A shard never holds more than so many entries."""
+    """A shard never holds more than `capacity` entries."""
 
     name = "within-capacity"
-    looks_at = ("cached",)
+    required_notes = ("cached",)
 
     def __init__(self, *, capacity: int) -> None:
         self._capacity = capacity
         super().__init__()
 
-    def look(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
-        """Count what is there when an entry comes."""
+    def check_note(self, note: Note, held: dict[Hashable, Note]) -> Anomaly | None:
+        """Check the shard's size when an entry is cached."""
         if note.kind != "cached":
             return None
         size = len(held) + (identity(note.fact("key")) not in held)
         self.judged += size >= self._capacity
         if size <= self._capacity:
             return None
-        headline = f"{note.node} holds {size} entries, and has room for {self._capacity}:"
-        return tell("too-many", headline, *held.values(), note, because="Another entry has to go first.")
+        headline = f"{note.node} holds {size} entries, but its capacity is {self._capacity}:"
+        return tell("too-many", headline, *held.values(), note, because="A full shard must evict before it inserts.")
 
 
 def _key(note: Note) -> str:

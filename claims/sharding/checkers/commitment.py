@@ -1,7 +1,7 @@
-"""Atomic commitment, judged from what nodes note: `enlisted`, `prepared` and `concluded`.
+"""Safety properties of atomic commitment, checked from the `enlisted`, `prepared` and `concluded` notes.
 
-The properties AC1 to AC4 of Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems" (1987),
-7.3. The fifth one, that everybody decides in the end, is `blocking.DecidesInTheEnd`.
+These are AC1 to AC4 of Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems"
+(1987), 7.3. AC5 (termination) is `blocking.CommitTermination`.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ class DecidesAlike(SafetyProperty):
     """AC1: all nodes that reach a decision on a transaction reach the same one."""
 
     name = "decides-alike"
-    looks_at = ("concluded",)
-    heeds = frozenset(looks_at)
+    required_notes = ("concluded",)
+    observed_notes = frozenset(required_notes)
 
     def _begin(self) -> None:
         self._first: dict[Value, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Hold a decision against the first one of another node."""
+        """Compare a decision with the first decision on the same transaction, if another node made that one."""
         if note.kind != "concluded":
             return None
         transaction, decision = note.facts
@@ -34,22 +34,22 @@ class DecidesAlike(SafetyProperty):
             return None
         headline = f"{first.node} and {note.node} decide differently on {transaction}:"
         return tell(
-            "split-decision", headline, first, note, because="A transaction is committed everywhere or nowhere."
+            "split-decision", headline, first, note, because="A transaction must commit at all participants or at none."
         )
 
 
 class DecidesForGood(SafetyProperty):
-    """AC2: a node does not reverse its decision on a transaction, whatever crash comes between."""
+    """AC2: a node never reverses its decision on a transaction, even after a crash."""
 
     name = "decides-for-good"
-    looks_at = ("concluded",)
-    heeds = frozenset(looks_at)
+    required_notes = ("concluded",)
+    observed_notes = frozenset(required_notes)
 
     def _begin(self) -> None:
         self._first: dict[tuple[str, Value], Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Hold a decision against what the same node has decided before."""
+        """Compare a decision with the same node's first decision on the transaction."""
         if note.kind != "concluded":
             return None
         self.judged += 1
@@ -58,62 +58,65 @@ class DecidesForGood(SafetyProperty):
         if first.fact("decision") == decision:
             return None
         headline = f"{note.node} reverses its decision on {transaction}:"
-        return tell("reversed-decision", headline, first, note, because="Who has decided cannot change its mind.")
+        return tell("reversed-decision", headline, first, note, because="A decision must be irrevocable.")
 
 
 class CommitsUnanimously(SafetyProperty):
-    """AC3: a transaction is committed only when all participants have voted yes.
+    """AC3: a transaction commits only if all participants voted yes.
 
-    A vote that is never noted refutes nothing; one that is no, or comes after the commit, does.
+    A no vote, or a vote after the commit, is a violation. A vote that is never noted is not.
     """
 
     name = "commits-unanimously"
-    looks_at = ("concluded",)
-    heeds = frozenset({"prepared", "concluded"})
+    required_notes = ("concluded",)
+    observed_notes = frozenset({"prepared", "concluded"})
 
     def _begin(self) -> None:
         self._refused: dict[Value, Note] = {}
         self._committed: dict[Value, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Hold commits against votes, in whatever order they come."""
-        if note.kind not in self.heeds:
+        """Compare commits with votes, in either order of arrival."""
+        if note.kind not in self.observed_notes:
             return None
-        transaction, said = note.facts
+        transaction, value = note.facts
         if note.kind == "prepared":
             vote: Note | None = note
             commit = self._committed.get(transaction)
-            if said == "no":
+            if value == "no":
                 self._refused.setdefault(transaction, note)
-        elif said == "commit":
+        elif value == "commit":
             self.judged += 1
             vote, commit = self._refused.get(transaction), self._committed.setdefault(transaction, note)
         else:
             return None
         if vote is None or commit is None:
             return None
-        headline = f"{commit.node} commits {transaction} without the vote of {vote.node}:"
+        headline = f"{commit.node} commits {transaction} without a prior yes vote from {vote.node}:"
         return tell(
-            "commits-without-vote", headline, vote, commit, because="One vote that is missing, or no, forbids it."
+            "commits-without-vote",
+            headline,
+            vote,
+            commit,
+            because="A commit requires a yes vote from every participant.",
         )
 
 
 class CommitsIfAllAgree(SafetyProperty):
-    """AC4: when all participants vote yes, nobody crashes and no time is up, the decision is to commit.
+    """AC4: if all participants vote yes and there is no crash or timeout, the decision is commit.
 
-    No time can be up as long as less has passed since the participants were asked than a coordinator waits for them.
+    A timeout is ruled out if the decision comes less than `timeout_ns` after the vote request.
 
     Args:
-        patience_ns: how long that is.
-        nodes: the nodes of the cluster.
+        timeout_ns: How long a coordinator waits for votes.
     """
 
     name = "commits-if-all-agree"
-    looks_at = ("enlisted", "prepared", "concluded")
-    heeds = frozenset({*looks_at, "crash"})
+    required_notes = ("enlisted", "prepared", "concluded")
+    observed_notes = frozenset({*required_notes, "crash"})
 
-    def __init__(self, *, patience_ns: int) -> None:
-        self._patience_ns = patience_ns
+    def __init__(self, *, timeout_ns: int) -> None:
+        self._timeout_ns = timeout_ns
         super().__init__()
 
     def _begin(self) -> None:
@@ -121,7 +124,7 @@ class CommitsIfAllAgree(SafetyProperty):
         self._agreed: dict[Value, dict[str, Note]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Hold decisions against votes; a crash excuses all that was under way."""
+        """Compare decisions with votes. A crash exempts all transactions in progress."""
         match note.kind, note.facts:
             case "crash", _:
                 self._asked.clear()
@@ -130,20 +133,20 @@ class CommitsIfAllAgree(SafetyProperty):
             case "prepared", (transaction, "yes"):
                 self._agreed.setdefault(transaction, {})[note.node] = note
             case "concluded", (transaction, decision):
-                return self._judge(transaction, decision, note)
+                return self._check_decision(transaction, decision, note)
         return None
 
-    def _judge(self, transaction: Value, decision: Value, note: Note) -> Anomaly | None:
-        asked = self._asked.pop(transaction, None)
+    def _check_decision(self, transaction: Value, decision: Value, note: Note) -> Anomaly | None:
+        request = self._asked.pop(transaction, None)
         votes = self._agreed.pop(transaction, {})
-        if asked is None or note.time - asked.time >= self._patience_ns:
+        if request is None or note.time - request.time >= self._timeout_ns:
             return None
-        participants = asked.fact("participants")
+        participants = request.fact("participants")
         if not isinstance(participants, tuple) or any(each not in votes for each in participants):
             return None
         self.judged += 1
         if decision == "commit":
             return None
-        headline = f"All participants of {transaction} vote yes, and {note.node} aborts it:"
-        rule = f"Nobody has crashed, and a coordinator waits for votes for {milliseconds(self._patience_ns)}."
-        return tell("aborts-anyway", headline, asked, *votes.values(), note, because=rule)
+        headline = f"All participants of {transaction} vote yes, but {note.node} aborts it:"
+        rule = f"No node crashed, and the vote timeout of {milliseconds(self._timeout_ns)} had not expired."
+        return tell("aborts-anyway", headline, request, *votes.values(), note, because=rule)
