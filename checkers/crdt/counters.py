@@ -8,14 +8,14 @@ from typing import Any, Final
 
 from ..verdict import Anomaly, Objection
 from .execution import CrdtExecution, LocalOperation
-from .judging import OfReads
+from .specification import CrdtSpecification
 
 SUMS_MAX: Final = 10_000
 """The maximum number of subset sums of pending increments to enumerate. Above it, only their range is known."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class SumOfSeen(OfReads):
+class CounterSum(CrdtSpecification):
     """Counter specification: a read returns the sum of the visible increments. Decrements are negative increments.
 
     Each pending increment may or may not count. If the pending increments have more than `SUMS_MAX` subset sums, a
@@ -37,7 +37,7 @@ class SumOfSeen(OfReads):
         pending = [self._number(each) for each in seen if each.is_pending]
         rest = self._number(read) - settled
         low, high = sum(min(0, each) for each in pending), sum(max(0, each) for each in pending)
-        sums = sums_of(pending)
+        sums = subset_sums(pending)
         if sums is None and low <= rest <= high:
             return f"{read}: too many pending increments to determine whether a subset has this sum"
         if low <= rest <= high and sums is not None and rest in sums:
@@ -58,7 +58,7 @@ class SumOfSeen(OfReads):
         return operation.result if operation.action == self.read else operation.argument
 
 
-def sums_of(amounts: Sequence[int]) -> frozenset[int] | None:
+def subset_sums(amounts: Sequence[int]) -> frozenset[int] | None:
     """Return all subset sums of `amounts`, or None if there are more than `SUMS_MAX`."""
     sums = {0}
     for amount in amounts:

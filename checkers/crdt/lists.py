@@ -19,15 +19,15 @@ from ...histories.values import Value, identity, to_json
 from ..graphs import Edge, topological
 from ..verdict import Anomaly, Objection, Refuted, Undecided, Verdict, finding_of
 from .execution import CrdtExecution, LocalOperation
-from .judging import OfReads, elements_of, no_collection
-from .places import Before, GaveUp, Place, fewest, order_of
+from .list_order import Before, Position, SearchLimitReached, find_order, minimal_core
+from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
 Edges: TypeAlias = dict[Hashable, dict[Hashable, LocalOperation]]
 """Maps an element to its immediate successors in reads, each with the first read that shows the pair."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class StrongList(OfReads):
+class StrongList(CrdtSpecification):
     """Checks the strong list specification.
 
     The list after an insertion is the insertion's own result, if it has one. Otherwise it is the result of a read that
@@ -78,14 +78,14 @@ class StrongList(OfReads):
             places = list(self._position_constraints(execution, placed, shown=edges))
             before = [Before(one, other, read) for one, others in edges.items() for other, read in others.items()]
             try:
-                order = order_of([*before, *places]) if places else tuple(topological(edges)[0])
-            except GaveUp:
+                order = find_order([*before, *places]) if places else tuple(topological(edges)[0])
+            except SearchLimitReached:
                 return Undecided(
                     "the search for an element order that satisfies all insertions reached its limit",
                     **finding_of(verdict),
                 )
             if order is None:
-                found = _explain_conflict(fewest([*before, *places]), execution)
+                found = _explain_conflict(minimal_core([*before, *places]), execution)
         if found is not None:
             return Refuted(found, **finding_of(verdict))
         return replace(verdict, witness=order)
@@ -94,7 +94,7 @@ class StrongList(OfReads):
         """Check that the list contains exactly the visible, undeleted elements."""
         result = elements_of(read)
         if result is None:
-            return no_collection(read)
+            return not_a_collection_reason(read)
         inserted, deleted = self._changes(execution, read)
         shown: dict[Hashable, Value] = {}
         for value in result:
@@ -137,7 +137,7 @@ class StrongList(OfReads):
 
     def _position_constraints(
         self, execution: CrdtExecution, placed: Sequence[_IndexedInsertion], *, shown: Container[Hashable]
-    ) -> Iterator[Place]:
+    ) -> Iterator[Position]:
         """Yield a constraint for each insertion whose resulting list was not observed, unless it may have had no effect."""
         for insertion, index, after in placed:
             element = identity(insertion.argument)
@@ -146,7 +146,7 @@ class StrongList(OfReads):
                 there = [each for each in inserted if each not in deleted or deleted[each].is_pending]
                 perhaps = tuple(each for each in there if each in deleted or inserted[each].is_pending)
                 others = tuple(each for each in there if each not in deleted and not inserted[each].is_pending)
-                yield Place(element, others, perhaps, index, insertion)
+                yield Position(element, others, perhaps, index, insertion)
 
 
 class _IndexedInsertion(NamedTuple):
@@ -232,7 +232,7 @@ def _check_acyclic(edges: Edges) -> Anomaly | None:
     )
 
 
-def _explain_conflict(facts: Sequence[Before | Place], execution: CrdtExecution) -> Anomaly:
+def _explain_conflict(facts: Sequence[Before | Position], execution: CrdtExecution) -> Anomaly:
     """Explain a set of order and position constraints that cannot all be satisfied."""
     values = {identity(each.argument): to_json(each.argument) for each in execution.operations}
     lines = []
@@ -246,7 +246,7 @@ def _explain_conflict(facts: Sequence[Before | Place], execution: CrdtExecution)
     )
 
 
-def _describe_position(place: Place, values: Mapping[Hashable, str]) -> str:
+def _describe_position(place: Position, values: Mapping[Hashable, str]) -> str:
     """Describe an insertion's position as a constraint on the element order."""
     others = ", ".join(values[each] for each in place.others) or "nothing"
     perhaps = f" (and possibly {', '.join(values[each] for each in place.perhaps)})" if place.perhaps else ""

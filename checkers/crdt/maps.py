@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from ...histories.values import Map, Value
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .execution import CrdtExecution
-from .judging import OfReads
+from .specification import CrdtSpecification
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -19,7 +19,7 @@ class EachKey:
         of: The specification of one key's object. It must support a remove action.
     """
 
-    of: OfReads
+    of: CrdtSpecification
 
     @property
     def name(self) -> str:

@@ -13,14 +13,14 @@ from typing import Any, Final
 from ...histories.values import Value, identity, same, to_json
 from ..verdict import Anomaly, Objection
 from .execution import CrdtExecution, LocalOperation
-from .judging import OfReads, elements_of, no_collection
+from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
 CHOICES_MAX: Final = 1_000
 """The maximum number of assignments of returned values to writes to try before a read is undecided."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class LastWriterWins(OfReads):
+class LastWriterWins(CrdtSpecification):
     """LWW register: a read returns the visible write with the largest timestamp, or the initial value if there is none.
 
     A write's timestamp must exceed those of all writes visible to it (section 3.2.1: timestamps are consistent with
@@ -123,7 +123,7 @@ def _timestamp_type(timestamp: Value) -> Any:
 
 
 @dataclass(frozen=True, kw_only=True)
-class MultiValue(OfReads):
+class MultiValue(CrdtSpecification):
     """Multi-value register: a read returns the values of the visible writes that no other visible write had seen.
 
     The values may be in any order, and each may appear once or as often as it was written. A remove overwrites the
@@ -141,7 +141,7 @@ class MultiValue(OfReads):
         """Check that the read returned exactly the values that have not been overwritten."""
         result = elements_of(read)
         if result is None:
-            return no_collection(read)
+            return not_a_collection_reason(read)
         writes = execution.seen_by(read, self.write, self.remove)
         settled = [write for write in writes if not write.is_pending]
         shown = {identity(value): value for value in result}

@@ -19,11 +19,11 @@ from ...histories.values import identity, to_json
 from ..grouping import grouped
 from ..verdict import Anomaly, Objection
 from .execution import CrdtExecution, LocalOperation
-from .judging import OfReads, elements_of, no_collection
+from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
 
 @dataclass(frozen=True, kw_only=True)
-class OfReplicatedSets(OfReads):
+class SetSpecification(CrdtSpecification):
     """The base class of set specifications, which differ in which removes cancel an add.
 
     Cost: O(updates) per read, plus O(adds of its element) per visible remove.
@@ -64,7 +64,7 @@ class OfReplicatedSets(OfReads):
         """Check that the read returned exactly the elements that have an uncanceled visible add."""
         result = elements_of(read)
         if result is None:
-            return no_collection(read)
+            return not_a_collection_reason(read)
         shown = {identity(element): element for element in result}
         adds = _by_element(execution.seen_by(read, self.add))
         removes = _by_element(
@@ -114,7 +114,7 @@ class OfReplicatedSets(OfReads):
 
 
 @dataclass(frozen=True, kw_only=True)
-class AddWins(OfReplicatedSets):
+class AddWins(SetSpecification):
     """Add-wins set: a read returns the elements with a visible add that no visible remove had seen.
 
     Source: Burckhardt et al. (2014), figure 1.
@@ -151,7 +151,7 @@ class ObservedRemove(AddWins):
 
 
 @dataclass(frozen=True, kw_only=True)
-class RemovedForGood(OfReplicatedSets):
+class TwoPhaseSet(SetSpecification):
     """2P-set: a read returns the elements with a visible add and no visible remove.
 
     Source: Shapiro et al. (2011), specification 12.

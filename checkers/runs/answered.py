@@ -13,7 +13,9 @@ from ...histories.history import History
 from ..grouping import grouped
 from .timeline import FOR_EVER, Partition, Period, Timeline, named_by
 
-Fate: TypeAlias = Literal["answered", "late", "refused", "unanswered", "given-up", "not-due", "down", "cut-off"]
+RequestOutcome: TypeAlias = Literal[
+    "answered", "late", "refused", "unanswered", "given-up", "not-due", "down", "cut-off"
+]
 """The outcome of a request, relative to a response time bound.
 
 - `answered`: succeeded within the bound.
@@ -29,7 +31,7 @@ The remaining outcomes do not count against availability:
 - `cut-off`: a partition separated the client from the node.
 """
 
-DENIED: Final = frozenset({"late", "refused", "unanswered"})
+UNAVAILABLE_OUTCOMES: Final = frozenset({"late", "refused", "unanswered"})
 """The outcomes that violate availability."""
 
 
@@ -47,7 +49,7 @@ class NodeRequest(NamedTuple):
 
     operation: Operation
     node: str
-    fate: Fate
+    fate: RequestOutcome
     waited_ns: int
     cut: int | None
     side: tuple[str, ...]
@@ -71,7 +73,7 @@ class Row(NamedTuple):
     end_ns: int
     asked: int
     answered: int
-    fates: Mapping[Fate, int]
+    fates: Mapping[RequestOutcome, int]
     median_ns: int | None
     longest_ns: int | None
 
@@ -115,7 +117,7 @@ class Answered:
             side=first.side,
             begin_ns=0 if cut is None else cut.begin_ns,
             end_ns=0 if cut is None else cut.end_ns,
-            asked=len(waits) + sum(request.fate in DENIED for request in requests),
+            asked=len(waits) + sum(request.fate in UNAVAILABLE_OUTCOMES for request in requests),
             answered=len(waits),
             fates=dict(sorted(fates.items())),
             median_ns=waits[(len(waits) - 1) // 2] if waits else None,
@@ -160,7 +162,7 @@ def answered(history: History, *, bound_ns: int, nodes: Sequence[str] = ()) -> A
 
 def _classify(
     operation: Operation, bound_ns: int, end_ns: int, halted: Sequence[Period], apart: Sequence[Period]
-) -> tuple[Fate, int]:
+) -> tuple[RequestOutcome, int]:
     """Return the outcome of a request and how long the client waited."""
     began = operation.invoked_ns or 0
     ended = FOR_EVER if operation.completed_ns is None else operation.completed_ns
@@ -168,9 +170,9 @@ def _classify(
     if operation.outcome is Kind.OK and ended - began <= bound_ns:
         return "answered", waited_ns
     until = min(ended, began + bound_ns)
-    if any(time.meets(began + 1, until) for time in halted):  # a node that restarts at the invocation must respond
+    if any(time.overlaps(began + 1, until) for time in halted):  # a node that restarts at the invocation must respond
         return "down", waited_ns
-    if any(time.meets(began + 1, until) for time in apart):
+    if any(time.overlaps(began + 1, until) for time in apart):
         return "cut-off", waited_ns
     if operation.outcome is Kind.FAIL:
         return "refused", waited_ns

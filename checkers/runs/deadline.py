@@ -56,7 +56,7 @@ class Deadline:
             return Upheld(checker=self.checker, method=METHOD, evidence=took)
         if happened_ns is not None:
             explanation = (
-                self.allowance(what),
+                self.describe(what),
                 f"It happened late, at {milliseconds(happened_ns)}.",
                 *map(quote, facts),
             )
@@ -78,7 +78,7 @@ class Deadline:
                 f"until the run ended at {milliseconds(ended_ns)}."
             )
             explanation = (
-                self.allowance(what),
+                self.describe(what),
                 *map(quote, facts),
                 *(f"  {operation}" for operation in operations),
                 stuck,
@@ -98,7 +98,7 @@ class Deadline:
         anomaly = Anomaly(kind, story, operations=tuple(operations), facts=tuple(facts))
         return Refuted(anomaly, checker=self.checker, method=METHOD, evidence={"bound_ns": self.bound_ns})
 
-    def allowance(self, what: str) -> str:
+    def describe(self, what: str) -> str:
         """Return the first line of an explanation, which states the deadline."""
         at, bound, since = map(milliseconds, (self.at_ns, self.bound_ns, self.since_ns))
         return f"Expected {what} by {at} ({bound} after {since})."

@@ -88,7 +88,7 @@ class SafetyProperty(ABC):
         monitor = self.monitor(trace.nodes)
         anomaly = monitor.watch(trace)
         if anomaly is not None:
-            anomaly = replace(anomaly, story=(*anomaly.story, *chain_of(anomaly.facts, trace)))
+            anomaly = replace(anomaly, story=(*anomaly.story, *describe_message_chain(anomaly.facts, trace)))
         vacuous_reason = f"nothing to check: the trace has too few notes of kind {', '.join(self.required_notes)}"
         evidence = {"notes": len(trace), "judged": monitor.judged}
         return conclude(
@@ -110,7 +110,7 @@ AS_POST: Final = (None, None, "")
 """Placeholders for the facts of a `posted` note that `HappensBefore` ignores."""
 
 
-def chain_of(facts: Sequence[Note], trace: Trace) -> tuple[str, ...]:
+def describe_message_chain(facts: Sequence[Note], trace: Trace) -> tuple[str, ...]:
     """Describe a shortest message chain to the last note of `facts` from the latest earlier one at another node.
 
     Returns one line per message, or one line saying that there is no chain. Returns no lines if all notes are from one

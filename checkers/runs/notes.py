@@ -9,14 +9,14 @@ from ...histories.trace import FACTS, Note
 from ...histories.values import Value
 from ..verdict import Anomaly
 
-PLACES: Final = {(kind, name): place for kind, names in FACTS.items() for place, name in enumerate(names)}
+FACT_INDEX: Final = {(kind, name): place for kind, names in FACTS.items() for place, name in enumerate(names)}
 """The index of each fact in a note, by (note kind, fact name)."""
 
 
-IN_ORDER: Final = "Record the facts in the order given by `histories.trace.FACTS`"
+FACT_ORDER_HINT: Final = "Record the facts in the order given by `histories.trace.FACTS`"
 
 
-def malformed_note(note: Note, fact: str, problem: str, hint: str = IN_ORDER) -> MalformedHistory:
+def malformed_note(note: Note, fact: str, problem: str, hint: str = FACT_ORDER_HINT) -> MalformedHistory:
     """Return the error for a note with an invalid fact."""
     return MalformedHistory(f"in the note '{note}' the {fact} {problem}", field=fact, hint=hint)
 
@@ -27,7 +27,7 @@ def number(note: Note, name: str) -> int:
     Raises:
         MalformedHistory: If the fact is missing or is not an integer.
     """
-    place = PLACES[note.kind, name]
+    place = FACT_INDEX[note.kind, name]
     found = note.facts[place] if place < len(note.facts) else None
     if type(found) is not int:
         raise malformed_note(note, name, "is not an integer")

@@ -82,7 +82,7 @@ class Progress(Timely):
             return deadline.missing("a successful response", operations=(first,))
         shown = tuple(dict.fromkeys((first, outage.failed[-1], outage.recovered)))
         explanation = (
-            deadline.allowance("a successful response"),
+            deadline.describe("a successful response"),
             "The response was late:",
             *(f"  {_timed(operation)}" for operation in shown),
         )

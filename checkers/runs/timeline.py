@@ -35,7 +35,7 @@ class Period(NamedTuple):
     begin_ns: int
     end_ns: int
 
-    def meets(self, begin_ns: int, end_ns: int) -> bool:
+    def overlaps(self, begin_ns: int, end_ns: int) -> bool:
         """Return whether this period overlaps the closed interval from `begin_ns` to `end_ns`."""
         return self.begin_ns <= end_ns and begin_ns <= self.end_ns
 
@@ -43,10 +43,10 @@ class Period(NamedTuple):
 def is_during(operation: Operation, times: Iterable[Period]) -> bool:
     """Return whether the operation overlaps any of these periods."""
     end_ns = FOR_EVER if operation.completed_ns is None else operation.completed_ns
-    return any(time.meets(operation.invoked_ns or 0, end_ns) for time in times)
+    return any(time.overlaps(operation.invoked_ns or 0, end_ns) for time in times)
 
 
-class InForce(NamedTuple):
+class ActiveFault(NamedTuple):
     """The period in which a fault is active on one target: a node, a link, or the sides of a partition."""
 
     kind: str
@@ -123,9 +123,9 @@ class Timeline:
     # --- faults
 
     @cached_property
-    def faults(self) -> Sequence[InForce]:
+    def faults(self) -> Sequence[ActiveFault]:
         """The active period of every fault on each of its targets."""
-        found: list[InForce] = []
+        found: list[ActiveFault] = []
         begun: dict[tuple[str, Value], list[int]] = {}
         for event in self.events:
             now_ns, kind = event.time or 0, event.action.removeprefix("undo-")
@@ -142,8 +142,8 @@ class Timeline:
                 since = begun.pop(place, [])
                 if kind not in {"heal", "crash"}:  # one restart ends all overlapping crashes of a node
                     since, begun[place] = since[:1], since[1:]
-                found += [InForce(*place, Period(began_ns, now_ns)) for began_ns in since]
-        return found + [InForce(*place, Period(since_ns, FOR_EVER)) for place in begun for since_ns in begun[place]]
+                found += [ActiveFault(*place, Period(began_ns, now_ns)) for began_ns in since]
+        return found + [ActiveFault(*place, Period(since_ns, FOR_EVER)) for place in begun for since_ns in begun[place]]
 
     @property
     def forsaken(self) -> frozenset[Value]:
@@ -158,11 +158,11 @@ class Timeline:
             naming: If given, consider only partitions that name this node or client.
         """
         hits = [
-            InForce(kind, target, Period(time.begin_ns, min(time.end_ns, self.ended_ns + 1)))
+            ActiveFault(kind, target, Period(time.begin_ns, min(time.end_ns, self.ended_ns + 1)))
             for kind, target, time in self.faults
             if kind == "partition" and (not naming or naming in named_by(target))
         ]
-        in_force: list[InForce] = []
+        in_force: list[ActiveFault] = []
         hits.sort(key=lambda hit: hit.time, reverse=True)
         for begin_ns, end_ns in pairwise(sorted({at_ns for hit in hits for at_ns in hit.time})):
             in_force = [hit for hit in in_force if hit.time.end_ns > begin_ns]

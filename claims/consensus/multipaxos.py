@@ -27,9 +27,9 @@ from .paxos import BUDGET, crashes_of_acceptors
 from .risks import (
     consensus_bound_ns,
     crashes_after_acknowledgement,
-    is_owed_an_answer,
     leader_changes,
     longest_election_ns,
+    must_succeed,
     retried_writes,
 )
 
@@ -68,7 +68,7 @@ trials: Final = partial(Trials, system="multipaxos", workload="key-value", fault
 
 
 GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
-SIMPLE: Final = "Lamport, Paxos Made Simple"
+PAXOS_MADE_SIMPLE: Final = "Lamport, Paxos Made Simple"
 
 _claim: Final = partial(Claim, chapter="consensus", variants=("reference",))
 
@@ -76,21 +76,21 @@ CLAIMS: Final = (
     _claim(
         id="multipaxos.agreement",
         statement="Agreement: no two different commands are decided or applied in the same slot.",
-        source=f"{SIMPLE}, 3; {GUIDE}",
+        source=f"{PAXOS_MADE_SIMPLE}, 3; {GUIDE}",
         by=trials(Agreement()),
         antecedent=leader_changes,
     ),
     _claim(
         id="Validity: every decided command was proposed or is a no-op.",
         statement="Only a command that was proposed, or a no-op, is decided.",
-        source=f"{SIMPLE}, 2.1 and 3",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.1 and 3",
         by=trials(Validity()),
     ),
     _claim(
         id="multipaxos.promises_kept",
         statement="An acceptor never accepts a ballot below its promise, and its promise never decreases, even across "
         "restarts.",
-        source=f"{SIMPLE}, 2.2, P1a, and 2.5",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2, P1a, and 2.5",
         by=trials(PromisesKept()),
         antecedent=crashes_of_acceptors,
     ),
@@ -104,13 +104,13 @@ CLAIMS: Final = (
     _claim(
         id="multipaxos.chosen_by_quorum",
         statement="A command decided in a slot was accepted by a majority in a single ballot.",
-        source=f"{SIMPLE}, 2.2",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2",
         by=trials(ChosenByQuorum()),
     ),
     _claim(
         id="multipaxos.chosen_stays",
         statement="Once a command is chosen in a slot, every higher ballot accepted in that slot has the same command.",
-        source=f"{SIMPLE}, 2.2, P2a and P2c",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2, P2a and P2c",
         by=trials(ChosenStays()),
         antecedent=leader_changes,
     ),
@@ -118,20 +118,20 @@ CLAIMS: Final = (
         id="multipaxos.refines",
         statement="Refinement: the trace of promises, accepts, decisions and applied commands is a behavior of the "
         "Multi-Paxos specification.",
-        source=f"{SIMPLE}, 2.2 and 3",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2 and 3",
         by=trials(Refines(MULTI_PAXOS)),
     ),
     _claim(
         id="multipaxos.linearizable",
         statement="The Multi-Paxos key-value store is linearizable.",
-        source=f"{SIMPLE}, 3: 'the servers execute the same sequence of commands'",
+        source=f"{PAXOS_MADE_SIMPLE}, 3: 'the servers execute the same sequence of commands'",
         by=trials(on_history(Linearizable(KeyValue()))),
         antecedent=leader_changes,
     ),
     _claim(
         id="multipaxos.durable",
         statement="Durability: every acknowledged command is synced to disk on a majority and survives restarts.",
-        source=f"{SIMPLE}, 2.5",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.5",
         by=trials(DecreesDurable()),
         antecedent=crashes_after_acknowledgement,
     ),
@@ -146,8 +146,8 @@ CLAIMS: Final = (
         id="multipaxos.available_with_majority",
         kind="eventually",
         statement="Liveness: operations complete once a majority is up and connected.",
-        source=f"{SIMPLE}, 2.4 and 3; {GUIDE}",
-        by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
+        source=f"{PAXOS_MADE_SIMPLE}, 2.4 and 3; {GUIDE}",
+        by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
         bound="20 maximum election timeouts plus one client timeout after the heal",
     ),
 )

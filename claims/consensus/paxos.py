@@ -41,7 +41,7 @@ def back_off_ns(rng: Rng) -> int:
     return rng.choice((1, 3, 10)) * MS
 
 
-RUSH_NS: Final = 20 * MS
+BURST_NS: Final = 20 * MS
 """The window in which all clients make their first proposal."""
 
 
@@ -57,7 +57,7 @@ def decree(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     opening_ns = stage.begin_ns + rng.below((stage.heal_ns - stage.begin_ns) * 3 // 4)
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
-        requests = [(opening_ns + rng.below(RUSH_NS), "propose", rng.choice(stage.nodes))]
+        requests = [(opening_ns + rng.below(BURST_NS), "propose", rng.choice(stage.nodes))]
         times = spread(rng, stage.intensity, opening_ns, stage.heal_ns)
         requests += [(at_ns, drawn(rng, weights), rng.choice(stage.nodes)) for at_ns in times]
         late = spread(rng, 1, stage.heal_ns, stage.quiet_ns)
@@ -169,7 +169,7 @@ trials: Final = partial(Trials, system="paxos", workload="decree", faults="storm
 
 
 GUIDE: Final = "guide, 2, takeaways: 'both ensure safety and liveness'"
-SIMPLE: Final = "Lamport, Paxos Made Simple"
+PAXOS_MADE_SIMPLE: Final = "Lamport, Paxos Made Simple"
 
 _claim: Final = partial(Claim, chapter="consensus", variants=("reference",))
 
@@ -177,27 +177,27 @@ CLAIMS: Final = (
     _claim(
         id="paxos.agreement",
         statement="Agreement: no two nodes decide different values.",
-        source=f"{SIMPLE}, 2.1: 'only a single value is chosen'; {GUIDE}",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.1: 'only a single value is chosen'; {GUIDE}",
         by=trials(Agreement()),
         antecedent=rivals,
     ),
     _claim(
         id="paxos.validity",
         statement="Validity: every decided value was proposed.",
-        source=f"{SIMPLE}, 2.1; {GUIDE}",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.1; {GUIDE}",
         by=trials(Validity()),
     ),
     _claim(
         id="paxos.one_answer",
         statement="All clients that learn a value learn the same one, and it was proposed.",
-        source=f"{SIMPLE}, 2.1 and 2.3",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.1 and 2.3",
         by=trials(on_history(OneAnswer())),
     ),
     _claim(
         id="paxos.promises_kept",
         statement="An acceptor never accepts a ballot below its promise, and its promise never decreases, even across "
         "restarts.",
-        source=f"{SIMPLE}, 2.2, P1a, and 2.5",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2, P1a, and 2.5",
         by=trials(PromisesKept()),
         antecedent=crashes_of_acceptors,
     ),
@@ -211,13 +211,13 @@ CLAIMS: Final = (
     _claim(
         id="paxos.chosen_by_quorum",
         statement="A decided value was accepted by a majority in a single ballot.",
-        source=f"{SIMPLE}, 2.2",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2",
         by=trials(ChosenByQuorum()),
     ),
     _claim(
         id="paxos.chosen_stays",
         statement="Once a value is chosen, every higher ballot that is accepted has the same value.",
-        source=f"{SIMPLE}, 2.2, P2a and P2c",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2, P2a and P2c",
         by=trials(ChosenStays()),
         antecedent=ballots_after_decision,
     ),
@@ -226,7 +226,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="Termination: with a single proposer and a majority up and connected, every client that proposes "
         "learns the chosen value.",
-        source=f"{SIMPLE}, 2.4; {GUIDE}",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.4; {GUIDE}",
         by=trials(Progress(bound=bound_ns, period=attempt_ns, counts=is_proposal)),
         antecedent=ballots_after_heal,
         bound="15 maximum backoffs plus one client timeout after the heal",
@@ -235,7 +235,7 @@ CLAIMS: Final = (
         id="paxos.duel",
         kind="sometimes",
         statement="Dueling proposers: without backoff, two proposers can preempt each other for the whole run.",
-        source=f"{SIMPLE}, 2.4: 'two proposers each keep issuing a sequence of proposals'",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.4: 'two proposers each keep issuing a sequence of proposals'",
         by=trials(
             DecidesAmongRivals(), workload="duel", faults="calm", settings={"back_off": False, "retry_ns": 100 * SECOND}
         ),

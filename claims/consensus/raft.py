@@ -46,10 +46,10 @@ from .risks import (
     elections,
     elections_after_commit,
     installed_snapshots,
-    is_owed_an_answer,
     leader_changes,
     leader_crashes,
     longest_election_ns,
+    must_succeed,
     retried_writes,
     twenty_elections_ns,
     writes_elsewhere,
@@ -69,7 +69,7 @@ The recovery phase is longer than every liveness bound.
 """
 
 
-BEYOND: Final = frozenset({"rot", "clock-offset", "clock-step", "clock-strobe"})
+UNTOLERATED_FAULTS: Final = frozenset({"rot", "clock-offset", "clock-step", "clock-strobe"})
 """Faults outside the fault budget. Raft assumes that synced data stays intact, and no node reads a wall clock."""
 
 
@@ -104,7 +104,7 @@ SYSTEM: Final = System(
             ranges={"election_max_ns": election_max_ns},
         ),
     },
-    budget=Budget(faults=frozenset(FAULTS) - BEYOND, crashed_max="all", torn=True),
+    budget=Budget(faults=frozenset(FAULTS) - UNTOLERATED_FAULTS, crashed_max="all", torn=True),
     experiment=Experiment(write=Invocation("put", "x", 1), read=Invocation("get", "x"), model=KeyValue()),
 )
 
@@ -113,7 +113,7 @@ trials: Final = partial(Trials, system="raft-kv", workload="key-value", faults="
 """The default trials. Raft claims share their runs unless they override the faults or settings."""
 
 
-SAFE: Final = all_of(
+ALL_SAFETY_CHECKS: Final = all_of(
     ElectionSafety(),
     VotesOnce(),
     TermMonotone(),
@@ -130,10 +130,10 @@ SAFE: Final = all_of(
 )
 """All safety properties and linearizability, which must hold under any faults."""
 
-MEMBERSHIP: Final = "loss,delay,partition,crash,join,leave,wipe,rollback"
+MEMBERSHIP_FAULTS: Final = "loss,delay,partition,crash,join,leave,wipe,rollback"
 """Membership changes, combined with the faults that make them difficult."""
 
-HASTY: Final = {"election_min_ns": 10 * MS, "election_max_ns": 20 * MS, "heartbeat_ns": 4 * MS}
+SHORT_TIMEOUTS: Final = {"election_min_ns": 10 * MS, "election_max_ns": 20 * MS, "heartbeat_ns": 4 * MS}
 """Election timeouts shorter than a delayed message takes. This models asynchrony, where any timeout can be exceeded."""
 
 
@@ -179,7 +179,7 @@ CLAIMS: Final = (
             DecidesInStorm(bound=twenty_elections_ns, asks=is_write),
             faults="delay",
             blames=frozenset({"delay"}),
-            settings=HASTY,
+            settings=SHORT_TIMEOUTS,
         ),
     ),
     _claim(
@@ -284,7 +284,7 @@ CLAIMS: Final = (
         statement="Liveness: operations complete if a majority is fully connected and every other node is connected "
         "to all of that majority or to none of it.",
         source=f"{GUIDE}: 'even in the presence of failures'; {RAFT}, 5.6",
-        by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
+        by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
         bound=BOUND,
         killers=("no-retransmission",),
     ),
@@ -323,7 +323,7 @@ CLAIMS: Final = (
         id="raft.membership",
         statement="Safety and linearizability hold under single-server membership changes.",
         source="Ongaro, Consensus: Bridging Theory and Practice, 4.1; the guide does not say it",
-        by=trials(SAFE, faults=MEMBERSHIP),
+        by=trials(ALL_SAFETY_CHECKS, faults=MEMBERSHIP_FAULTS),
         antecedent=changes_under_faults,
         variants=("reference",),
         killers=("membership-without-commit",),
@@ -332,7 +332,7 @@ CLAIMS: Final = (
         id="raft.snapshots",
         statement="Safety and linearizability hold under snapshots and log compaction.",
         source=f"{RAFT}, 7; the guide does not say it",
-        by=trials(SAFE, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
+        by=trials(ALL_SAFETY_CHECKS, faults="loss,duplication,delay,partition,crash", settings={"snapshot_every": 8}),
         antecedent=installed_snapshots,
         variants=("reference",),
         killers=("snapshot-drops-sessions",),

@@ -14,7 +14,7 @@ from ...histories.values import identity
 from ..parameters import client_timeout_ns, setting
 
 WRITES: Final = frozenset({"put", "delete", "cas"})
-HURTING: Final = frozenset({"loss", "delay", "partition", "crash"})
+DISRUPTIVE_FAULTS: Final = frozenset({"loss", "delay", "partition", "crash"})
 """Transient faults during which a membership change counts as tested."""
 
 
@@ -71,8 +71,8 @@ def changes_under_faults(evidence: Evidence) -> int:
     for note in evidence.trace.of_kind("configured"):
         if note.fact("index") != 0:
             first.setdefault(identity(note.facts), note.time)
-    faulty = [fault.time for fault in Timeline(evidence).faults if fault.kind in HURTING]
-    return sum(any(time.meets(at_ns, at_ns) for time in faulty) for at_ns in first.values())
+    faulty = [fault.time for fault in Timeline(evidence).faults if fault.kind in DISRUPTIVE_FAULTS]
+    return sum(any(time.overlaps(at_ns, at_ns) for time in faulty) for at_ns in first.values())
 
 
 def installed_snapshots(evidence: Evidence) -> int:
@@ -92,7 +92,7 @@ def _with_leader(evidence: Evidence) -> Iterator[tuple[Note, str]]:
 # --- bounds
 
 
-def is_owed_an_answer(operation: Operation, _evidence: Evidence) -> bool:
+def must_succeed(operation: Operation, _evidence: Evidence) -> bool:
     """Return whether the operation must succeed. A "session expired" error counts as a valid response."""
     return operation.error != "session expired"
 

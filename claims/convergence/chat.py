@@ -95,7 +95,7 @@ SYSTEM: Final = System(
 )
 
 
-def delivered(evidence: Evidence) -> Verdict:
+def check_delivery(evidence: Evidence) -> Verdict:
     """Check that every message is delivered within 10 anti-entropy periods plus 4 maximum message delays."""
     settings: Any = evidence.history.header.extra.get("settings") or {}
     period_ns = settings.get("anti_entropy_ns", ANTI_ENTROPY_NS)
@@ -103,7 +103,7 @@ def delivered(evidence: Evidence) -> Verdict:
     return checker(evidence)
 
 
-def missing(evidence: Evidence) -> int:
+def undelivered_at_heal(evidence: Evidence) -> int:
     """Count the deliveries still outstanding at the heal."""
     return missing_at_heal(evidence, POSTS)
 
@@ -138,8 +138,8 @@ CLAIMS: Final = (
         kind="eventually",
         statement="Eventual delivery: every node delivers every acknowledged message.",
         source="guide, 5, What is Eventual Consistency: 'the system will eventually become consistent'",
-        by=trials(delivered),
-        antecedent=missing,
+        by=trials(check_delivery),
+        antecedent=undelivered_at_heal,
         bound="10 anti-entropy periods plus 4 maximum message delays after the heal",
     ),
     _claim(

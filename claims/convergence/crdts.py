@@ -9,12 +9,12 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 from ...checkers.convergence.spread import TakenInEverywhere
 from ...checkers.convergence.states import StronglyConvergent
-from ...checkers.crdt.counters import SumOfSeen
+from ...checkers.crdt.counters import CounterSum
+from ...checkers.crdt.from_trace import CrdtChecker, MatchesSpecification, SemilatticeLaws
 from ...checkers.crdt.lists import StrongList
 from ...checkers.crdt.maps import EachKey
-from ...checkers.crdt.noted import CrdtChecker, Lawful, Specified
 from ...checkers.crdt.registers import LastWriterWins, MultiValue
-from ...checkers.crdt.sets import AddWins, ObservedRemove, RemovedForGood
+from ...checkers.crdt.sets import AddWins, ObservedRemove, TwoPhaseSet
 from ...checkers.verdict import on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
@@ -32,7 +32,7 @@ from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS
 from .risks import concurrent_updates, updates_missing_at_heal
 
-Change: TypeAlias = tuple[str, Value, Value]
+Update: TypeAlias = tuple[str, Value, Value]
 """An update as (action, key, argument)."""
 
 UPDATES: Final = ("add", "write", "put", "insert", "remove", "delete")
@@ -43,7 +43,7 @@ BOUND_NS: Final = 5 * ANTI_ENTROPY_NS + 2 * DELAY_MAX_NS
 """The delivery bound: enough time for each replica to complete an anti-entropy exchange with every other."""
 
 
-def change(of: str, rng: Rng, number: int) -> Change:
+def draw_update(of: str, rng: Rng, number: int) -> Update:
     """Draw an update for the data type `of`, using the unique `number` as its value.
 
     Elements, keys and positions come from small sets, so that updates conflict.
@@ -65,7 +65,7 @@ def change(of: str, rng: Rng, number: int) -> Change:
     return ("insert", rng.below(6), f"e{number}") if action == "add" else ("delete", rng.below(3), None)
 
 
-RUSH_NS: Final = 20 * MS
+BURST_NS: Final = 20 * MS
 """The window that contains all operations of one round."""
 
 
@@ -77,13 +77,13 @@ def rounds(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     are never left out.
     """
     homes = rng.shuffled(stage.nodes)
-    last_ns = stage.heal_ns - RUSH_NS
+    last_ns = stage.heal_ns - BURST_NS
     moments = [*spread(rng, max(1, stage.intensity // 6), stage.begin_ns, last_ns), last_ns]
     planned: list[PlannedOperation] = []
     for round_ns, client in ((at_ns, client) for at_ns in moments for client in range(stage.clients)):
-        update = change(stage.settings["type"], rng, len(planned) + 1)
+        update = draw_update(stage.settings["type"], rng, len(planned) + 1)
         action, key, argument = update if rng.below(5) else ("read", None, None)
-        at_ns, home = round_ns + rng.below(RUSH_NS), homes[client % len(homes)]
+        at_ns, home = round_ns + rng.below(BURST_NS), homes[client % len(homes)]
         planned.append(
             PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument, node=home)
         )
@@ -116,7 +116,7 @@ SYSTEM: Final = System(
 )
 
 
-def hosted(evidence: Evidence) -> type[DataType]:
+def data_type_of(evidence: Evidence) -> type[DataType]:
     """Return the data type that the replicas used in this run, which a mutant may have replaced."""
     header = evidence.history.header
     extra: Any = header.extra
@@ -131,7 +131,7 @@ LISTS: Final = "Attiya and others, Specification and complexity of collaborative
 GUIDE: Final = "guide, 5, takeaways: 'conflict-free replicated data types'"
 
 
-class Type(NamedTuple):
+class CrdtDescription(NamedTuple):
     """The specification of one CRDT, from which its claims are generated.
 
     Attributes:
@@ -154,33 +154,37 @@ CURRENT: Final = "the values that no other delivered update observed"
 COUNTER_KILLERS: Final = ("merge-adds", "applies-twice", "ignores-gaps")
 LWW_KILLERS: Final = ("tie-by-arrival", "lagging-clock")
 
-TYPES: Final[Mapping[str, Type]] = {
-    "g-counter": Type("G-counter", "the sum of all increments", SumOfSeen(), COUNTER_KILLERS),
-    "pn-counter": Type("PN-counter", "the sum of all increments and decrements", SumOfSeen(), COUNTER_KILLERS),
-    "g-set": Type("G-set", "all added elements", AddWins(), ("merge-replaces",)),
-    "2p-set": Type(
+TYPES: Final[Mapping[str, CrdtDescription]] = {
+    "g-counter": CrdtDescription("G-counter", "the sum of all increments", CounterSum(), COUNTER_KILLERS),
+    "pn-counter": CrdtDescription(
+        "PN-counter", "the sum of all increments and decrements", CounterSum(), COUNTER_KILLERS
+    ),
+    "g-set": CrdtDescription("G-set", "all added elements", AddWins(), ("merge-replaces",)),
+    "2p-set": CrdtDescription(
         "2P-set",
         "the elements added and never removed; a replica removes only elements that it contains",
-        RemovedForGood(),
+        TwoPhaseSet(),
         ("merge-revives", "removes-what-is-not-there"),
     ),
-    "or-set": Type(
+    "or-set": CrdtDescription(
         "OR-set",
         "the elements with an add that no remove observed; a replica removes only elements that it contains",
         ObservedRemove(),
         ("remove-forgets-observed", "removes-what-is-not-there"),
     ),
-    "lww-register": Type("LWW-register", LATEST, LastWriterWins(), LWW_KILLERS),
-    "mv-register": Type("MV-register", CURRENT, MultiValue(), ("drops-siblings",)),
-    "lww-map": Type("LWW-map", f"for each key {LATEST}", EachKey(of=LastWriterWins(write="put")), LWW_KILLERS),
-    "or-map": Type(
+    "lww-register": CrdtDescription("LWW-register", LATEST, LastWriterWins(), LWW_KILLERS),
+    "mv-register": CrdtDescription("MV-register", CURRENT, MultiValue(), ("drops-siblings",)),
+    "lww-map": CrdtDescription(
+        "LWW-map", f"for each key {LATEST}", EachKey(of=LastWriterWins(write="put")), LWW_KILLERS
+    ),
+    "or-map": CrdtDescription(
         "OR-map",
         f"for each key {CURRENT}; a put wins over a concurrent remove",
         EachKey(of=MultiValue(write="put")),
         ("drops-siblings", "remove-forgets-observed"),
         DELTAS,
     ),
-    "rga": Type(
+    "rga": CrdtDescription(
         "RGA",
         "the elements inserted and not deleted, each at its insertion position, in one order for all replicas (the strong list specification)",
         StrongList(),
@@ -190,7 +194,7 @@ TYPES: Final[Mapping[str, Type]] = {
 }
 
 
-def claims_about(of: str, crdt: Type) -> Iterator[Claim]:
+def claims_about(of: str, crdt: CrdtDescription) -> Iterator[Claim]:
     """Yield the four claims about a data type: laws, convergence, semantics and delivery."""
     trials = partial(Trials, system="crdts", workload="rounds", faults="storm", settings={"type": of})
 
@@ -199,7 +203,7 @@ def claims_about(of: str, crdt: Type) -> Iterator[Claim]:
         id=f"crdt.{of}.laws",
         statement=f"{crdt.name}: merge is commutative, associative and idempotent, and states only grow.",
         source=f"{STUDY}, 2.3.1, monotonic semilattices; {GUIDE}",
-        by=trials(Lawful(hosted)),
+        by=trials(SemilatticeLaws(data_type_of)),
         killers=("merge-replaces",),
     )
     yield claim(
@@ -213,7 +217,7 @@ def claims_about(of: str, crdt: Type) -> Iterator[Claim]:
         id=f"crdt.{of}.semantics",
         statement=f"{crdt.name}: given the updates delivered at a replica, a read returns {crdt.shows}.",
         source=crdt.source,
-        by=trials(Specified(crdt.specification)),
+        by=trials(MatchesSpecification(crdt.specification)),
         killers=crdt.killers,
     )
     yield claim(

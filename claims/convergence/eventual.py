@@ -13,7 +13,13 @@ from ..claim import Claim, Derived, Trials
 
 GUIDE: Final = "guide, 5, What is Eventual Consistency"
 
-PROMISES: Final = ("feed.converges", "catalog.converges", "profiles.converges", "chat.delivered", "crdt.*.delivers")
+CONVERGENCE_CLAIMS: Final = (
+    "feed.converges",
+    "catalog.converges",
+    "profiles.converges",
+    "chat.delivered",
+    "crdt.*.delivers",
+)
 """The convergence claims of the individual systems."""
 
 
@@ -33,7 +39,7 @@ CLAIMS: Final = (
         statement="Each tested implementation of eventual consistency (feed, catalog, profiles, chat, CRDTs) "
         "converges once updates stop.",
         source=f"{GUIDE}: 'the system will eventually become consistent'",
-        by=Derived(claims=PROMISES, judge=all_hold),
+        by=Derived(claims=CONVERGENCE_CLAIMS, judge=all_hold),
         bound="each system's own bound",
     ),
     _claim(

@@ -25,8 +25,8 @@ from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ..claim import Claim, Trials
 from ..consensus.risks import consensus_bound_ns, leader_changes, leader_crashes, longest_election_ns
 from ..parameters import USUAL_FAULTS, client_timeout_ns
-from .checkers.primary import EndsAsPrimary, PastStates
-from .checkers.reading_replicas import AnswersWithoutPrimary, ClientsSurvive, SearchMatchesGet
+from .checkers.primary import ConsistentPrefix, ConvergesToPrimary
+from .checkers.replica_reads import AvailableWithoutPrimary, ClientsSurvive, SearchMatchesGet
 from .registers import ProductModel, reflects_recent_writes, reflects_writes
 from .risks import behind_primary_at_heal, states_of_latecomers
 from .shopping import Shopping
@@ -88,7 +88,7 @@ trials: Final = partial(Trials, system="catalog", workload="shopping", faults="s
 """The default trials, with synchronous replication. Most catalog claims share their runs."""
 
 
-SLOW: Final = {
+SLOW_FAILOVER: Final = {
     "election_min_ns": 800 * MS,
     "election_max_ns": SECOND,
     "heartbeat_ns": 200 * MS,
@@ -97,14 +97,14 @@ SLOW: Final = {
 """Settings that delay failover until reads issued during the outage have completed or timed out."""
 
 
-def calm(checker: Judge) -> Trials:
+def fault_free_trials(checker: Judge) -> Trials:
     """Return fault-free trials of the browsing workload."""
-    return trials(checker, workload="browsing", faults="calm", settings=SLOW)
+    return trials(checker, workload="browsing", faults="calm", settings=SLOW_FAILOVER)
 
 
-def crashes(checker: Judge) -> Trials:
+def crash_trials(checker: Judge) -> Trials:
     """Return trials with crashes, asynchronous replication and slow failover."""
-    settings = {**SLOW, "synchronous": False, "max_staleness_ns": None}
+    settings = {**SLOW_FAILOVER, "synchronous": False, "max_staleness_ns": None}
     return trials(checker, workload="browsing", faults="crash", settings=settings)
 
 
@@ -124,7 +124,7 @@ CLAIMS: Final = (
         id="replication.reads_distributed",
         statement="Catalog reads are load balanced: none of n healthy nodes serves more than 2/n of them.",
         source=f"{GUIDE}: 'Read operations can be distributed'",
-        by=calm(BalancedRequests(actions=READS)),
+        by=fault_free_trials(BalancedRequests(actions=READS)),
         killers=("first-replica-only",),
     ),
     _claim(
@@ -148,7 +148,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="Convergence: every catalog replica reaches the state of the primary.",
         source=f"{GUIDE}: 'Consistency: Eventually consistent'",
-        by=trials(EndsAsPrimary(bound=consensus_bound_ns, period=longest_election_ns)),
+        by=trials(ConvergesToPrimary(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=behind_primary_at_heal,
         bound=BOUND,
         killers=("no-catch-up",),
@@ -158,7 +158,7 @@ CLAIMS: Final = (
         statement="Consistent prefix: a replica's state is always a past state of the primary, and never moves "
         "backward.",
         source=f"{GUIDE}: 'Slaves: Handle reads and replicate from master'",
-        by=trials(PastStates()),
+        by=trials(ConsistentPrefix()),
         antecedent=states_of_latecomers,
         killers=("unordered-apply",),
     ),
@@ -166,7 +166,7 @@ CLAIMS: Final = (
         id="catalog.read_available",
         statement="Reads succeed while the primary is down, provided that a majority of nodes is up.",
         source=f"{GUIDE}: 'Availability: High read availability'",
-        by=crashes(AnswersWithoutPrimary(actions=READS, bound=client_timeout_ns)),
+        by=crash_trials(AvailableWithoutPrimary(actions=READS, bound=client_timeout_ns)),
         killers=("reads-ask-primary",),
     ),
     _claim(
@@ -181,7 +181,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Stale reads: a read can miss a write that was acknowledged before the read was invoked.",
         source=f"{GUIDE}: 'Eventually consistent'; the guide does not say it",
-        by=calm(reflects_writes),
+        by=fault_free_trials(reflects_writes),
     ),
     _claim(
         id="catalog.search_matches_get",
@@ -231,7 +231,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="With asynchronous replication, failover can lose an acknowledged write.",
         source=f"{GUIDE}: 'Replicate to slaves asynchronously'; the guide does not say it",
-        by=crashes(KeepsAcknowledged()),
+        by=crash_trials(KeepsAcknowledged()),
         variants=("reference",),
     ),
 )

@@ -99,7 +99,7 @@ def _check_final_reads(evidence: Evidence) -> Verdict:
     return decide(evidence.history, ["eventual.visibility"])["eventual.visibility"]
 
 
-def agreed(evidence: Evidence) -> Verdict:
+def check_agreement(evidence: Evidence) -> Verdict:
     """Check that all primaries return the same final values, whatever those values are."""
     verdict = _check_final_reads(evidence)
     if isinstance(verdict, Refuted) and verdict.anomaly.kind != "divergent-finals":  # divergence is checked first
@@ -107,7 +107,7 @@ def agreed(evidence: Evidence) -> Verdict:
     return verdict
 
 
-def kept(evidence: Evidence) -> Verdict:
+def check_no_lost_writes(evidence: Evidence) -> Verdict:
     """Check that no field that was written is empty at the end."""
     verdict = _check_final_reads(evidence)
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "divergent-finals":
@@ -115,19 +115,19 @@ def kept(evidence: Evidence) -> Verdict:
     return verdict
 
 
-def lawful(evidence: Evidence) -> Verdict:
+def check_resolver_laws(evidence: Evidence) -> Verdict:
     """Check that the conflict resolver is a join, on the states of the user with the most distinct recorded states."""
     by_user: dict[str, dict[Any, Any]] = {}
     for note in evidence.trace.of_kind("state"):
         state: Any = note.fact("digest")
         by_user.setdefault(state[0], {})[state] = None
-    resolve, make_state = resolution(evidence.history.header)
+    resolve, make_state = resolver_of(evidence.history.header)
     largest = sorted(by_user.values(), key=len)[-1:]
     states = [make_state(state) for states in largest for state in states]
     return merge_is_a_join(states, resolve, tries_max=TRIES_MAX, copy=lambda state: state)
 
 
-def resolution(header: Header) -> tuple[Callable[[Any, Any], Any], Callable[[Any], Any]]:
+def resolver_of(header: Header) -> tuple[Callable[[Any, Any], Any], Callable[[Any], Any]]:
     """Return the run's conflict resolver (possibly a mutant's) and a function that builds its arguments from noted states."""
     extra: Any = header.extra
     name = extra["settings"]["resolver"]
@@ -139,7 +139,7 @@ def resolution(header: Header) -> tuple[Callable[[Any, Any], Any], Callable[[Any
 
 
 @dataclass(frozen=True)
-class Resolving:
+class WithResolver:
     """A checker that applies only to runs with the given conflict resolver."""
 
     resolver: str
@@ -196,7 +196,7 @@ CLAIMS: Final = (
         statement="Convergence: all primaries of the profile store reach the same state, with either conflict "
         "resolver.",
         source=f"{GUIDE}: 'Eventual Consistency: All masters eventually agree'",
-        by=trials(Rested(judge=agreed, rest_ns=BOUND_NS, updates=("put",))),
+        by=trials(Rested(judge=check_agreement, rest_ns=BOUND_NS, updates=("put",))),
         antecedent=unseen_writes,
         bound="10 anti-entropy periods plus 4 maximum message delays after the heal",
         killers=("tie-takes-second",),
@@ -206,7 +206,7 @@ CLAIMS: Final = (
         statement="The profile store's conflict resolver is commutative, associative and idempotent, so merge order "
         "does not matter.",
         source=f"{GUIDE}: 'Resolve(user1, user2 *User)'; the guide does not say it",
-        by=trials(lawful),
+        by=trials(check_resolver_laws),
         antecedent=unseen_writes,
         killers=("merge-keeps-first",),
     ),
@@ -216,13 +216,13 @@ CLAIMS: Final = (
         statement="Last-write-wins on whole profiles can lose an acknowledged write to a field that was never "
         "overwritten.",
         source=f"{GUIDE}: 'Conflict Resolution'; the guide does not say it",
-        by=trials(Resolving("last-write-wins", kept)),
+        by=trials(WithResolver("last-write-wins", check_no_lost_writes)),
     ),
     _claim(
         id="profiles.merge_keeps",
         statement="The field-by-field merge preserves concurrent writes to different fields.",
         source=f"{GUIDE}: 'Merge profiles field by field'",
-        by=trials(Resolving("field-merge", kept)),
+        by=trials(WithResolver("field-merge", check_no_lost_writes)),
         antecedent=unseen_writes,
         killers=("whole-record",),
     ),

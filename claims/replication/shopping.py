@@ -14,7 +14,7 @@ from ...impl.node import Rng
 WORDS: Final = ("Laptop", "Mouse", "Phone")
 UNKNOWN: Final = "p0"
 """A product id that is never added."""
-ALWAYS: Final = {"add": 1.0, "get": 2.0, "search": 1.0}
+FIXED_WEIGHTS: Final = {"add": 1.0, "get": 2.0, "search": 1.0}
 """Fixed weights of the actions that are frequent in every run."""
 
 
@@ -40,7 +40,7 @@ class Shopping:
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Plan the operations of one run."""
-        weights = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions} | ALWAYS
+        weights = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions} | FIXED_WEIGHTS
         soon_ns = stage.heal_ns + (stage.quiet_ns - stage.heal_ns) // 10
         planned: list[PlannedOperation] = []
 

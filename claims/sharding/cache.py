@@ -23,8 +23,8 @@ from ...impl.sharding.cache.reference import CacheNode
 from ...specs.objects import LossyMap
 from ..claim import Claim, Examination, Trials
 from ..parameters import USUAL_FAULTS, setting
-from .checkers.caches import EvictsForNewcomers, EvictsLeastRecentlyUsed, Expires, Hits, WithinCapacity
-from .checkers.placement import Place, remaps_few_keys, spreads_evenly
+from .checkers.caches import EvictsLeastRecentlyUsed, EvictsOnlyForNewKeys, Expires, HitRate, WithinCapacity
+from .checkers.placement import Placement, remaps_few_keys, spreads_evenly
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -98,22 +98,22 @@ SYSTEM: Final = System(
 # --- checkers
 
 
-def within_capacity(evidence: Evidence) -> Verdict:
+def check_capacity(evidence: Evidence) -> Verdict:
     """Check that no shard ever exceeds its capacity."""
     return WithinCapacity(capacity=setting(evidence, "capacity"))(evidence)
 
 
-def expires(evidence: Evidence) -> Verdict:
+def check_ttl(evidence: Evidence) -> Verdict:
     """Check that no value is read after its TTL."""
     return Expires(ttl_ns=setting(evidence, "ttl_ns")).check(evidence.history)
 
 
-def remembers(evidence: Evidence) -> Verdict:
+def check_hit_rate(evidence: Evidence) -> Verdict:
     """Check that at least half of the eligible gets after the heal are hits."""
-    return Hits(ttl_ns=setting(evidence, "ttl_ns"), capacity=setting(evidence, "capacity")).check(evidence.history)
+    return HitRate(ttl_ns=setting(evidence, "ttl_ns"), capacity=setting(evidence, "capacity")).check(evidence.history)
 
 
-def values_alone(evidence: Evidence) -> Verdict:
+def check_lossy_map(evidence: Evidence) -> Verdict:
     """Check that the history, without resizes, is linearizable as a map that may drop entries."""
     history = evidence.history.filter(lambda event: event.action != "resize")
     return Linearizable(LossyMap()).check(history)
@@ -139,7 +139,7 @@ def keys() -> dict[str, list[str]]:
     }
 
 
-def on_placement(examine: Callable[[Place], Verdict]) -> Examination:
+def on_placement(examine: Callable[[Placement], Verdict]) -> Examination:
     """Return an examination that applies `examine` to a variant's key placement function."""
 
     def examine_variant(variant: str, mutants: Sequence[str] = ()) -> Verdict:
@@ -149,12 +149,12 @@ def on_placement(examine: Callable[[Place], Verdict]) -> Examination:
     return Examination(examine=examine_variant)
 
 
-def even(place: Place) -> Verdict:
+def check_uniformity(place: Placement) -> Verdict:
     """Check that each key family is distributed uniformly over the shards."""
     return spreads_evenly(place, keys())
 
 
-def cheap(place: Place) -> Verdict:
+def check_remapping(place: Placement) -> Verdict:
     """Check that adding a shard moves only that shard's share of the keys."""
     return remaps_few_keys(place, keys()["sequential"][:20_000])
 
@@ -172,7 +172,7 @@ CLAIMS: Final = (
         id="cache.even",
         statement="The cache's hash function distributes keys uniformly over the shards (chi-square test).",
         source=f"{GUIDE}: 'Hash function distributes data evenly'",
-        by=on_placement(even),
+        by=on_placement(check_uniformity),
         killers=("sum-of-characters",),
     ),
     _claim(
@@ -200,21 +200,21 @@ CLAIMS: Final = (
         id="cache.capacity",
         statement="A shard never holds more entries than its capacity.",
         source=f"{GUIDE}: 'Check if shard is full'",
-        by=trials(within_capacity),
+        by=trials(check_capacity),
         killers=("no-eviction",),
     ),
     _claim(
         id="cache.update_evicts_nothing",
         statement="Overwriting an existing key evicts no entry.",
         source=f"{GUIDE}: 'len(shard.data) >= shard.maxSize'; the guide does not say it",
-        by=trials(on_trace(EvictsForNewcomers())),
+        by=trials(on_trace(EvictsOnlyForNewKeys())),
         killers=("evicts-on-update",),
     ),
     _claim(
         id="cache.ttl",
         statement="No value is read after its TTL has expired.",
         source=f"{GUIDE}: 'Check if expired'",
-        by=trials(expires),
+        by=trials(check_ttl),
         killers=("ignores-ttl",),
     ),
     _claim(
@@ -222,7 +222,7 @@ CLAIMS: Final = (
         statement="Minimal disruption: adding a cache shard moves only that shard's share of the keys, and none "
         "between existing shards.",
         source=f"{GUIDE}: 'Adding/removing shards requires data movement'",
-        by=on_placement(cheap),
+        by=on_placement(check_remapping),
         killers=("modulo",),
     ),
     _claim(
@@ -230,7 +230,7 @@ CLAIMS: Final = (
         statement="The cache is linearizable as a map that may drop entries; without faults, at least half of the "
         "gets for recently set keys hit.",
         source="what is expected of a cache; the guide does not say it",
-        by=trials(all_of(values_alone, remembers)),
+        by=trials(all_of(check_lossy_map, check_hit_rate)),
         antecedent=disturbances,
         killers=("serves-stale-after-delete", "asks-nobody"),
     ),

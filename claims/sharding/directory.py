@@ -21,10 +21,10 @@ from ...impl.sharding.directory.reference import DirectoryNode
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
 from ..parameters import LOG_SETTINGS, USUAL_FAULTS
-from .risks import arrivals, isolated, requests_beside_a_crash
+from .risks import check_fault_isolation, migrations, requests_during_outage
 
 
-def travellers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+def moving_keys(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     """Plan a workload that gets and puts a few keys and moves them between nodes, then reads each key.
 
     Values are unique.
@@ -51,7 +51,7 @@ SYSTEM: Final = System(
             runs=40,
             nodes=DirectoryNode,
             client=DirectoryClient,
-            workloads={"travellers": Usage(travellers, {"get": 1, "put": 1})},
+            workloads={"travellers": Usage(moving_keys, {"get": 1, "put": 1})},
             mutants=MUTANTS,
             settings={
                 "copies": None,
@@ -68,7 +68,7 @@ SYSTEM: Final = System(
 )
 
 
-def registers(evidence: Evidence) -> Verdict:
+def check_registers(evidence: Evidence) -> Verdict:
     """Check that each key is a linearizable register, ignoring moves."""
     return Linearizable(KeyValue()).check(evidence.history.filter(lambda event: event.action != "move"))
 
@@ -80,7 +80,7 @@ def dispensable(evidence: Evidence) -> Verdict:
         invoked_ns, completed_ns = operation.invoked_ns or 0, operation.completed_ns or 0
         if operation.outcome is Kind.OK and any(begin < invoked_ns and completed_ns < end for begin, end in down):
             return Upheld(checker="availability", method="response times", evidence={"answered": str(operation)})
-    return isolated(evidence)
+    return check_fault_isolation(evidence)
 
 
 def survives(evidence: Evidence) -> Verdict:
@@ -92,7 +92,7 @@ def survives(evidence: Evidence) -> Verdict:
         for operation in evidence.history.operations
         if sum(is_during(operation, times) for times in down) > minority
     ]
-    return isolated(Evidence(evidence.history.without(exempt), evidence.trace))
+    return check_fault_isolation(Evidence(evidence.history.without(exempt), evidence.trace))
 
 
 GUIDE: Final = "guide, Key Takeaways: 'Directory-based: Flexible, but single point of failure'"
@@ -114,15 +114,15 @@ CLAIMS: Final = (
         "is down.",
         source=f"{GUIDE}; the guide does not say it",
         by=trials(survives),
-        antecedent=requests_beside_a_crash,
+        antecedent=requests_during_outage,
         killers=("single-copy",),
     ),
     _claim(
         id="directory.move_loses_nothing",
         statement="Gets and puts are linearizable while keys migrate between shards.",
         source=f"{GUIDE}; the guide does not say it",
-        by=trials(registers, faults="storm"),
-        antecedent=arrivals,
+        by=trials(check_registers, faults="storm"),
+        antecedent=migrations,
         killers=("moves-without-fence", "forgets-too-early"),
     ),
 )

@@ -25,8 +25,8 @@ from ...impl.sharding.orders.reference import OrderNode
 from ...specs.objects import GrowOnlyMap
 from ..claim import Claim, Examination, Trials
 from ..parameters import USUAL_FAULTS, client_timeout_ns
-from .checkers.placement import AnsweredDuringMigration, LocalScans
-from .risks import arrivals, crashes_after_creation, isolated, requests_beside_a_crash
+from .checkers.placement import AvailableDuringMigration, LocalScans
+from .risks import check_fault_isolation, crashes_after_creation, migrations, requests_during_outage
 
 SPAN_SIZE: Final = 10_000
 """The number of user ids in each node's initial range, as in the guide."""
@@ -123,7 +123,7 @@ SYSTEM: Final = System(
 # --- an examination
 
 
-def total_map(variant: str, mutants: Sequence[str] = ()) -> Verdict:
+def check_total_map(variant: str, mutants: Sequence[str] = ()) -> Verdict:
     """Check, with a create and a get, that each boundary user id maps to its shard and that out-of-range ids are rejected."""
     shards: dict[int, str | None] = {-1: None, 0: None, 3 * SPAN_SIZE + 1: None}
     for place in range(3):
@@ -165,15 +165,15 @@ CLAIMS: Final = (
         statement="Fault isolation: while one shard of the order store is down, operations on the others complete "
         "within the client timeout.",
         source="guide, 4, Why Sharding: 'Failure of one shard doesn't affect others'",
-        by=trials(isolated, faults="crash"),
-        antecedent=requests_beside_a_crash,
+        by=trials(check_fault_isolation, faults="crash"),
+        antecedent=requests_during_outage,
         killers=("asks-every-shard", "off-by-one"),
     ),
     _claim(
         id="orders.total_map",
         statement="Every valid user id maps to exactly one shard, and a request for any other id returns an error.",
         source=f"{GUIDE}: 'user IDs 1-1000 go to shard 1, 1001-2000 go to shard 2'",
-        by=Examination(examine=total_map),
+        by=Examination(examine=check_total_map),
     ),
     _claim(
         id="orders.per_user_linearizable",
@@ -203,7 +203,7 @@ CLAIMS: Final = (
         statement="Splitting, merging and moving ranges neither loses nor duplicates an acknowledged order.",
         source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
         by=trials(all_of(on_history(Set(**CREATED)), on_history(DuplicateFree(**CREATED)))),
-        antecedent=arrivals,
+        antecedent=migrations,
         variants=("reference",),
         killers=("moves-without-fence",),
     ),
@@ -211,7 +211,7 @@ CLAIMS: Final = (
         id="orders.rebalance_blocks_little",
         statement="While a range migrates, every operation on it succeeds or is rejected within the client timeout.",
         source=f"{GUIDE}: 'Difficult to rebalance data'; the guide does not say it",
-        by=trials(AnsweredDuringMigration(bound=client_timeout_ns), faults="crash"),
+        by=trials(AvailableDuringMigration(bound=client_timeout_ns), faults="crash"),
         variants=("reference",),
         killers=("blocks-while-moving",),
     ),

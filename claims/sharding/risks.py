@@ -26,12 +26,12 @@ def crashes_after_creation(evidence: Evidence) -> int:
     return sum(note.time > min(created) for note in evidence.trace.of_kind("crash")) if created else 0
 
 
-def arrivals(evidence: Evidence) -> int:
+def migrations(evidence: Evidence) -> int:
     """Count the completed migrations of keys to another node."""
     return len(evidence.trace.of_kind("moved"))
 
 
-def requests_beside_a_crash(evidence: Evidence) -> int:
+def requests_during_outage(evidence: Evidence) -> int:
     """Count the operations invoked while some node was down."""
     outages = [time for times in Timeline(evidence).down.values() for time in times]
     return sum(
@@ -40,7 +40,7 @@ def requests_beside_a_crash(evidence: Evidence) -> int:
     )
 
 
-def crashes_amid_votes(evidence: Evidence) -> int:
+def crashes_while_in_doubt(evidence: Evidence) -> int:
     """Count the crashes that occurred while some participant was in doubt."""
     open_votes = in_doubt(evidence.trace)
     return sum(
@@ -49,12 +49,12 @@ def crashes_amid_votes(evidence: Evidence) -> int:
     )
 
 
-def refusals(evidence: Evidence) -> int:
+def no_votes(evidence: Evidence) -> int:
     """Count the no votes."""
     return sum(note.fact("vote") == "no" for note in evidence.trace.of_kind("prepared"))
 
 
-def isolated(evidence: Evidence) -> Verdict:
+def check_fault_isolation(evidence: Evidence) -> Verdict:
     """Check that requests for a key on a live shard succeed within the client timeout, even if other shards are down.
 
     A key is checked only until it first migrates. After that, a client may have to contact its previous owner.

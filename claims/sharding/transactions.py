@@ -22,9 +22,9 @@ from ...specs.maps.two_phase import MAP as TWO_PHASE
 from ...specs.objects import MultiRegister
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS, setting
-from .checkers.blocking import DecidesInTheEnd, DecidesWithoutCoordinator
-from .checkers.commitment import CommitsIfAllAgree, CommitsUnanimously, DecidesAlike, DecidesForGood
-from .risks import crashes_amid_votes, refusals
+from .checkers.blocking import CommitTermination, NonBlocking
+from .checkers.commitment import CommitAgreement, CommitsIfAllAgree, CommitsUnanimously, IrrevocableDecision
+from .risks import crashes_while_in_doubt, no_votes
 
 
 def transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
@@ -109,16 +109,16 @@ CLAIMS: Final = (
         id="txn.ac1",
         statement="AC1 (agreement): all shards that decide a transaction reach the same decision.",
         source=f"{GUIDE}; {BOOK}, AC1",
-        by=trials(on_trace(DecidesAlike())),
-        antecedent=crashes_amid_votes,
+        by=trials(on_trace(CommitAgreement())),
+        antecedent=crashes_while_in_doubt,
         killers=("decision-not-persisted", "aborts-while-prepared"),
     ),
     _claim(
         id="txn.ac2",
         statement="AC2 (irrevocability): no shard reverses its decision on a transaction.",
         source=f"{GUIDE}; {BOOK}, AC2",
-        by=trials(on_trace(DecidesForGood())),
-        antecedent=crashes_amid_votes,
+        by=trials(on_trace(IrrevocableDecision())),
+        antecedent=crashes_while_in_doubt,
         killers=("decision-not-persisted", "acknowledges-before-sync", "votes-on-copies"),
     ),
     _claim(
@@ -126,7 +126,7 @@ CLAIMS: Final = (
         statement="AC3 (commit validity): a transaction commits only if all participants voted yes.",
         source=f"{GUIDE}; {BOOK}, AC3",
         by=trials(on_trace(CommitsUnanimously())),
-        antecedent=refusals,
+        antecedent=no_votes,
         killers=("ignores-one-vote",),
     ),
     _claim(
@@ -143,7 +143,7 @@ CLAIMS: Final = (
         statement="AC5 (termination): once all failures are repaired, every participant that voted yes learns the "
         "decision.",
         source=f"{GUIDE}; {BOOK}, AC5",
-        by=trials(DecidesInTheEnd(bound=decision_ns, period=retry_ns)),
+        by=trials(CommitTermination(bound=decision_ns, period=retry_ns)),
         bound="the coordinator's vote timeout, two retry intervals and one round trip",
         killers=("never-asks", "vote-not-persisted"),
     ),
@@ -152,7 +152,7 @@ CLAIMS: Final = (
         statement="Refinement: the trace of each transaction is a behavior of the two-phase commit specification.",
         source="Gray and Lamport, Consensus on Transaction Commit, 3",
         by=trials(Refines(TWO_PHASE)),
-        antecedent=crashes_amid_votes,
+        antecedent=crashes_while_in_doubt,
     ),
     _claim(
         id="txn.blocking",
@@ -160,6 +160,6 @@ CLAIMS: Final = (
         statement="Two-phase commit is blocking: after a coordinator crash, prepared participants can be left waiting "
         "with their locks held.",
         source=f"{BOOK} and 7.4; the guide does not say it",
-        by=trials(DecidesWithoutCoordinator(bound=round_trip_ns), faults="crash", blames=frozenset({"crash"})),
+        by=trials(NonBlocking(bound=round_trip_ns), faults="crash", blames=frozenset({"crash"})),
     ),
 )

@@ -47,7 +47,7 @@ class Primaries:
         return max(self._terms, key=lambda node: self._terms[node], default=None)
 
 
-class PastStates(SafetyProperty):
+class ConsistentPrefix(SafetyProperty):
     """Consistent prefix: a replica's state is a past state of the primary, and is no earlier than its own previous state.
 
     A replica may resume from an earlier state after a restart.
@@ -104,7 +104,7 @@ class _State(NamedTuple):
     since_ns: int
 
 
-class EndsAsPrimary(Timely):
+class ConvergesToPrimary(Timely):
     """Convergence: after the heal, every node reaches the primary's state and stays in it.
 
     The bound counts from the heal or the primary's last change, whichever is later. Nodes that are down at the end are

@@ -40,7 +40,7 @@ def in_doubt(trace: Trace) -> list[InDoubt]:
     return sorted(found, key=lambda wait: wait.vote.time)
 
 
-class DecidesInTheEnd(Timely):
+class CommitTermination(Timely):
     """AC5: once all failures are repaired, every participant that voted yes learns the decision.
 
     Attributes:
@@ -66,7 +66,7 @@ class DecidesInTheEnd(Timely):
         return deadline.noted(what, longest.conclusion, longest.vote)
 
 
-class DecidesWithoutCoordinator:
+class NonBlocking:
     """Non-blocking commitment: participants that voted yes learn the decision even while the coordinator is down.
 
     A protocol without this property is blocking (Bernstein, Hadzilacos and Goodman, 7.3). Participants that are down
@@ -113,7 +113,7 @@ def _coordinator_outages(evidence: Evidence) -> Iterator[tuple[InDoubt, Note, in
         if crash is None:
             continue
         back_ns = min(timeline.ended_ns, *(end for begin, end in down[crash.node] if begin == crash.time))
-        if not any(time.meets(begin_ns, back_ns) for time in down[wait.vote.node]):
+        if not any(time.overlaps(begin_ns, back_ns) for time in down[wait.vote.node]):
             yield wait, crash, back_ns
 
 

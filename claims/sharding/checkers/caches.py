@@ -59,7 +59,7 @@ class Expires:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Hits:
+class HitRate:
     """Checks that the hit rate after the heal is at least `share`.
 
     A get is eligible if its key was set after the heal, is not deleted after the heal and has not expired, and if all
@@ -164,7 +164,7 @@ class EvictsLeastRecentlyUsed(CacheProperty):
         )
 
 
-class EvictsForNewcomers(CacheProperty):
+class EvictsOnlyForNewKeys(CacheProperty):
     """Overwriting an existing key evicts no entry."""
 
     name = "evicts-for-newcomers"

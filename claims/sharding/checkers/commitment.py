@@ -13,7 +13,7 @@ from ....histories.trace import Note
 from ....histories.values import Value
 
 
-class DecidesAlike(SafetyProperty):
+class CommitAgreement(SafetyProperty):
     """AC1: all nodes that reach a decision on a transaction reach the same one."""
 
     name = "decides-alike"
@@ -38,7 +38,7 @@ class DecidesAlike(SafetyProperty):
         )
 
 
-class DecidesForGood(SafetyProperty):
+class IrrevocableDecision(SafetyProperty):
     """AC2: a node never reverses its decision on a transaction, even after a crash."""
 
     name = "decides-for-good"

@@ -91,7 +91,7 @@ def _overlap(one: Note, other: Note) -> bool:
 RULE: Final = "A request for a migrating key must succeed or be rejected so that the client can retry."
 
 
-class AnsweredDuringMigration:
+class AvailableDuringMigration:
     """Checks that an operation on a migrating key succeeds or is rejected within the bound, even if the new owner is down.
 
     An operation is exempt if the migration ends within the bound, because it may then be forwarded to a new owner that
@@ -139,14 +139,14 @@ class AnsweredDuringMigration:
         return Anomaly("blocked", explanation, operations=(operation,), facts=(migration.note,))
 
 
-Place: TypeAlias = Callable[[str, Sequence[str]], str]
+Placement: TypeAlias = Callable[[str, Sequence[str]], str]
 """A placement function: maps a key and the list of shards to the key's shard."""
 
-CHI_SQUARE: Final = 40.52
+CHI_SQUARE_MAX: Final = 40.52
 """The critical value of chi-square with seven degrees of freedom at p = 1e-6."""
 
 
-def spreads_evenly(place: Place, keys: Mapping[str, Sequence[str]]) -> Verdict:
+def spreads_evenly(place: Placement, keys: Mapping[str, Sequence[str]]) -> Verdict:
     """Check that each key set is distributed uniformly over eight shards, by Pearson's chi-square test at p = 1e-6."""
     shards = [f"n{number}" for number in range(1, 9)]
     worst = 0.0
@@ -155,18 +155,18 @@ def spreads_evenly(place: Place, keys: Mapping[str, Sequence[str]]) -> Verdict:
         expected = len(key_set) / len(shards)
         chi_square = sum((parts[shard] - expected) ** 2 for shard in shards) / expected
         worst = max(worst, chi_square)
-        if chi_square > CHI_SQUARE:
+        if chi_square > CHI_SQUARE_MAX:
             explanation = (
                 f"Each of {len(shards)} shards should get about {expected:,.0f} of {len(key_set):,} keys ({name}: {key_set[0]}, {key_set[1]}, ...).",
                 "They get " + ", ".join(f"{parts[shard]:,}" for shard in shards) + ".",
-                f"Chi-square is {chi_square:,.0f}; a uniform hash exceeds {CHI_SQUARE} with probability 1e-6.",
+                f"Chi-square is {chi_square:,.0f}; a uniform hash exceeds {CHI_SQUARE_MAX} with probability 1e-6.",
             )
             return Refuted(Anomaly("uneven", explanation), checker="spreads-evenly")
     evidence: dict[str, Any] = {"chi_square_max": round(worst, 2)}
     return Upheld(checker="spreads-evenly", operations=sum(map(len, keys.values())), evidence=evidence)
 
 
-def remaps_few_keys(place: Place, keys: Sequence[str], *, shards_max: int = 8, slack: float = 1.1) -> Verdict:
+def remaps_few_keys(place: Placement, keys: Sequence[str], *, shards_max: int = 8, slack: float = 1.1) -> Verdict:
     """Check that adding a shard moves only its share of the keys, for each cluster size up to `shards_max`.
 
     Going from n to n + 1 shards may move at most `slack / (n + 1)` of the keys, and none between existing shards.

@@ -6,7 +6,7 @@ from typing import NamedTuple, Self
 
 import pytest
 
-from upheld.checkers.crdt.noted import Lawful, Specified
+from upheld.checkers.crdt.from_trace import MatchesSpecification, SemilatticeLaws
 from upheld.checkers.crdt.sets import AddWins
 from upheld.checkers.verdict import Refuted, Verdict, word
 from upheld.histories.errors import MalformedHistory
@@ -42,20 +42,20 @@ def kind_of(verdict: Verdict) -> str:
 
 def test_the_join_and_what_follows_what_are_held_against_the_laws() -> None:
     growing = evidence(state(1, 1), state(2, 2))
-    assert kind_of(Lawful(lambda _: Largest)(growing)) == "upheld"
-    assert kind_of(Lawful(lambda _: Sum)(growing)) == "not-idempotent"
-    assert kind_of(Lawful(lambda _: Largest)(evidence(state(1, 2), state(2, 1)))) == "not-inflationary-update"
+    assert kind_of(SemilatticeLaws(lambda _: Largest)(growing)) == "upheld"
+    assert kind_of(SemilatticeLaws(lambda _: Sum)(growing)) == "not-idempotent"
+    assert kind_of(SemilatticeLaws(lambda _: Largest)(evidence(state(1, 2), state(2, 1)))) == "not-inflationary-update"
 
 
 def test_a_crash_may_take_a_replica_back() -> None:
     notes = (state(1, 2), Note(2, "a", "crash", ("fault",)), Note(3, "a", "restart", ()), state(4, 1), state(5, 3))
-    assert kind_of(Lawful(lambda _: Largest)(evidence(*notes))) == "upheld"
+    assert kind_of(SemilatticeLaws(lambda _: Largest)(evidence(*notes))) == "upheld"
 
 
 def test_what_a_reader_is_told_is_held_against_a_specification() -> None:
     made = (Note(1, "a", "updated", ("u", "add", None, 7, (1, "a"))), Note(2, "a", "merged", (("u",),)))
     for value, expected in (((7,), "upheld"), ((), "missing-element")):
         told = Note(3, "a", "state", ((1,), Map({"value": value})))
-        assert kind_of(Specified(AddWins())(evidence(*made, told))) == expected
+        assert kind_of(MatchesSpecification(AddWins())(evidence(*made, told))) == expected
     with pytest.raises(MalformedHistory, match="does not say what a reader is told"):
-        Specified(AddWins())(evidence(*made, state(3, 1)))
+        MatchesSpecification(AddWins())(evidence(*made, state(3, 1)))

@@ -13,11 +13,11 @@ from random import Random
 
 import pytest
 
-from upheld.checkers.crdt.counters import SumOfSeen
+from upheld.checkers.crdt.counters import CounterSum
 from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation
 from upheld.checkers.crdt.lists import StrongList
 from upheld.checkers.crdt.registers import LastWriterWins, MultiValue
-from upheld.checkers.crdt.sets import AddWins, ObservedRemove, RemovedForGood
+from upheld.checkers.crdt.sets import AddWins, ObservedRemove, TwoPhaseSet
 from upheld.checkers.verdict import Refuted, word
 
 EXECUTIONS = 1_000
@@ -112,10 +112,10 @@ class ConcurrentAssignments(Anything):
 
 
 SPECIFIED = {
-    "2P-set": (TwoPhases, RemovedForGood()),
+    "2P-set": (TwoPhases, TwoPhaseSet()),
     "add-wins set": (AddsWin, AddWins()),
     "OR-set": (ObservedRemoves, ObservedRemove()),
-    "counter": (Sum, SumOfSeen()),
+    "counter": (Sum, CounterSum()),
     "LWW-register": (LastAssignment, LastWriterWins()),
     "MV-register": (ConcurrentAssignments, MultiValue()),
 }

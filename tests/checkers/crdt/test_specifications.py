@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.crdt import places
-from upheld.checkers.crdt.counters import SumOfSeen
+from upheld.checkers.crdt import list_order as places
+from upheld.checkers.crdt.counters import CounterSum
 from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation, execution_of, updates_of
-from upheld.checkers.crdt.judging import OfReads
 from upheld.checkers.crdt.lists import StrongList
 from upheld.checkers.crdt.maps import EachKey
 from upheld.checkers.crdt.registers import LastWriterWins, MultiValue
-from upheld.checkers.crdt.sets import AddWins, ObservedRemove, RemovedForGood
+from upheld.checkers.crdt.sets import AddWins, ObservedRemove, TwoPhaseSet
+from upheld.checkers.crdt.specification import CrdtSpecification
 from upheld.checkers.verdict import Refuted, Undecided, word
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.trace import Note, Trace
@@ -33,7 +33,7 @@ def read(result: Any, saw: str = "", name: str = "r") -> LocalOperation:
     return LocalOperation(id=name, action="read", result=result, visible=frozenset(saw))
 
 
-def judged(checker: OfReads | EachKey, *steps: LocalOperation) -> str:
+def judged(checker: CrdtSpecification | EachKey, *steps: LocalOperation) -> str:
     verdict = checker.check(CrdtExecution(steps))
     return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
 
@@ -100,10 +100,10 @@ def test_a_trace_must_not_take_in_what_nobody_made() -> None:
 
 @pytest.mark.parametrize(
     "checker",
-    [AddWins(), RemovedForGood(), SumOfSeen(), LastWriterWins(), MultiValue(), StrongList(), EachKey(of=MultiValue())],
+    [AddWins(), TwoPhaseSet(), CounterSum(), LastWriterWins(), MultiValue(), StrongList(), EachKey(of=MultiValue())],
     ids=lambda j: j.name,
 )
-def test_without_a_read_there_is_nothing_to_judge(checker: OfReads | EachKey) -> None:
+def test_without_a_read_there_is_nothing_to_judge(checker: CrdtSpecification | EachKey) -> None:
     verdict = checker.check(CrdtExecution((update("a", "other"),)))
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
@@ -161,7 +161,7 @@ TWO_PHASES: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
 
 @pytest.mark.parametrize(("steps", "expected"), TWO_PHASES.values(), ids=TWO_PHASES)
 def test_two_phases(steps: tuple[LocalOperation, ...], expected: str) -> None:
-    assert judged(RemovedForGood(), *steps) == expected
+    assert judged(TwoPhaseSet(), *steps) == expected
 
 
 def test_an_observed_remove_set_removes_what_is_there_and_an_add_wins_set_anything() -> None:
@@ -171,7 +171,7 @@ def test_an_observed_remove_set_removes_what_is_there_and_an_add_wins_set_anythi
 
 
 def test_the_story_of_a_remove_that_came_too_early() -> None:
-    verdict = RemovedForGood().check(CrdtExecution((ADD, update("x", "remove", 1), read((), "ax"))))
+    verdict = TwoPhaseSet().check(CrdtExecution((ADD, update("x", "remove", 1), read((), "ax"))))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         "x: remove(1)",
@@ -251,7 +251,7 @@ def test_multi_value(steps: tuple[LocalOperation, ...], expected: str) -> None:
 
 
 GONE = update("g", "remove", saw="a", at=(2, "n1"))
-REMOVES: dict[str, tuple[OfReads, tuple[LocalOperation, ...], str]] = {
+REMOVES: dict[str, tuple[CrdtSpecification, tuple[LocalOperation, ...], str]] = {
     "the last one": (LastWriterWins(), (A, GONE, read(None, "ag")), "upheld"),
     "an earlier one": (
         LastWriterWins(),
@@ -266,7 +266,9 @@ REMOVES: dict[str, tuple[OfReads, tuple[LocalOperation, ...], str]] = {
 
 
 @pytest.mark.parametrize(("checker", "steps", "expected"), REMOVES.values(), ids=REMOVES)
-def test_a_register_may_be_removed(checker: OfReads, steps: tuple[LocalOperation, ...], expected: str) -> None:
+def test_a_register_may_be_removed(
+    checker: CrdtSpecification, steps: tuple[LocalOperation, ...], expected: str
+) -> None:
     assert judged(checker, *steps) == expected
 
 
@@ -311,7 +313,7 @@ SUMS: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
 
 @pytest.mark.parametrize(("steps", "expected"), SUMS.values(), ids=SUMS)
 def test_counters(steps: tuple[LocalOperation, ...], expected: str) -> None:
-    assert judged(SumOfSeen(), *steps) == expected
+    assert judged(CounterSum(), *steps) == expected
 
 
 def test_too_many_sums_are_an_interval_and_no_more() -> None:
@@ -319,8 +321,8 @@ def test_too_many_sums_are_an_interval_and_no_more() -> None:
     seen = frozenset(range(20))
     inside = LocalOperation(id="r", action="read", result=2, visible=seen)
     outside = LocalOperation(id="r", action="read", result=3**20, visible=seen)
-    assert judged(SumOfSeen(), *pending, inside) == "undecided"
-    assert judged(SumOfSeen(), *pending, outside) == "wrong-sum"
+    assert judged(CounterSum(), *pending, inside) == "undecided"
+    assert judged(CounterSum(), *pending, outside) == "wrong-sum"
 
 
 # --- lists

@@ -80,7 +80,7 @@ def test_a_node_is_halted_until_its_last_pause_and_its_first_restart() -> None:
 
     def halted(kind: str) -> list[int]:
         times = of(*(nemesis(at_ms, action.format(kind), ("n1",)) for at_ms, action in faults)).halted["n1"]
-        return [at for at in range(50) if any(time.meets(at * MS, at * MS) for time in times)]
+        return [at for at in range(50) if any(time.overlaps(at * MS, at * MS) for time in times)]
 
     assert halted("pause") == list(range(10, 41))
     assert halted("crash") == list(range(10, 31))
@@ -109,5 +109,5 @@ def test_nodes_are_down_between_a_crash_and_the_next_start(steps: list[tuple[int
             down_at.setdefault(other, []).append(at_ms)
     timeline = of(notes="; ".join(lines))
     for node in CLUSTER:
-        assert all(any(time.meets(at * MS, at * MS) for time in timeline.down[node]) for at in down_at.get(node, ()))
+        assert all(any(time.overlaps(at * MS, at * MS) for time in timeline.down[node]) for at in down_at.get(node, ()))
         assert sum(time.end_ns == FOR_EVER for time in timeline.down[node]) == (node not in up)

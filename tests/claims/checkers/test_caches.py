@@ -9,10 +9,10 @@ import pytest
 from upheld.checkers.verdict import Refuted, Verdict
 from upheld.claims.sharding.checkers.caches import (
     CacheProperty,
-    EvictsForNewcomers,
     EvictsLeastRecentlyUsed,
+    EvictsOnlyForNewKeys,
     Expires,
-    Hits,
+    HitRate,
     WithinCapacity,
 )
 from upheld.claims.sharding.checkers.placement import remaps_few_keys, spreads_evenly
@@ -50,9 +50,9 @@ def trace(told: str) -> Trace:
         (EvictsLeastRecentlyUsed(), "a b a- b>c c", "upheld"),
         (EvictsLeastRecentlyUsed(), "a # b c b>d d", "upheld"),
         (EvictsLeastRecentlyUsed(), "a b", "undecided"),
-        (EvictsForNewcomers(), "a b a>c c", "upheld"),
-        (EvictsForNewcomers(), "a b a>b b", "evicts-on-update"),
-        (EvictsForNewcomers(), "a b b- a>b b", "upheld"),
+        (EvictsOnlyForNewKeys(), "a b a>c c", "upheld"),
+        (EvictsOnlyForNewKeys(), "a b a>b b", "evicts-on-update"),
+        (EvictsOnlyForNewKeys(), "a b b- a>b b", "upheld"),
         (WithinCapacity(capacity=2), "a b a>c c", "upheld"),
         (WithinCapacity(capacity=2), "a b c", "too-many"),
         (WithinCapacity(capacity=2), "a b b", "upheld"),
@@ -94,7 +94,7 @@ def test_nobody_reads_a_value_after_its_time(operations: Sequence[tuple[int, str
 )
 def test_a_cache_in_peace_remembers_half(found: Sequence[int | None], expected: str) -> None:
     gets = [(10 + 2 * number, "get", value) for number, value in enumerate(found)]
-    assert word(Hits(ttl_ns=100, capacity=2, enough=3).check(history((1, "set", 1), *gets))) == expected
+    assert word(HitRate(ttl_ns=100, capacity=2, gets_min=3).check(history((1, "set", 1), *gets))) == expected
 
 
 @pytest.mark.parametrize(
@@ -102,7 +102,7 @@ def test_a_cache_in_peace_remembers_half(found: Sequence[int | None], expected: 
 )
 def test_what_is_not_owed_does_not_count(others: Sequence[tuple[int, str, int | None]]) -> None:
     gets = [(6_000 + 2 * number, "get", None) for number in range(4)]
-    assert word(Hits(ttl_ns=100, capacity=2).check(history((1, "set", 1), *others, *gets))) == "undecided"
+    assert word(HitRate(ttl_ns=100, capacity=2).check(history((1, "set", 1), *others, *gets))) == "undecided"
 
 
 KEYS = [f"k{number}" for number in range(8_000)]

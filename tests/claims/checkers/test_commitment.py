@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.verdict import Judge, Refuted, Verdict
-from upheld.claims.sharding.checkers.blocking import DecidesInTheEnd, DecidesWithoutCoordinator
+from upheld.claims.sharding.checkers.blocking import CommitTermination, NonBlocking
 from upheld.claims.sharding.checkers.commitment import (
+    CommitAgreement,
     CommitsIfAllAgree,
     CommitsUnanimously,
-    DecidesAlike,
-    DecidesForGood,
+    IrrevocableDecision,
 )
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
@@ -50,13 +50,13 @@ def word(verdict: Verdict) -> str:
 @pytest.mark.parametrize(
     ("judge", "told", "expected"),
     [
-        (DecidesAlike(), "1c 2c", "upheld"),
-        (DecidesAlike(), "1c 2a", "split-decision"),
-        (DecidesAlike(), "1a 2c", "split-decision"),
-        (DecidesAlike(), "1c 1a", "undecided"),
-        (DecidesForGood(), "1c 1c 2a", "upheld"),
-        (DecidesForGood(), "1c 1# 1^ 1a", "reversed-decision"),
-        (DecidesForGood(), "1+ 2+", "undecided"),
+        (CommitAgreement(), "1c 2c", "upheld"),
+        (CommitAgreement(), "1c 2a", "split-decision"),
+        (CommitAgreement(), "1a 2c", "split-decision"),
+        (CommitAgreement(), "1c 1a", "undecided"),
+        (IrrevocableDecision(), "1c 1c 2a", "upheld"),
+        (IrrevocableDecision(), "1c 1# 1^ 1a", "reversed-decision"),
+        (IrrevocableDecision(), "1+ 2+", "undecided"),
         (CommitsUnanimously(), "1+ 2+ 1c 2c", "upheld"),
         (CommitsUnanimously(), "1+ 2- 1c", "commits-without-vote"),
         (CommitsUnanimously(), "1+ 1c 2-", "commits-without-vote"),
@@ -68,20 +68,20 @@ def word(verdict: Verdict) -> str:
         (CommitsIfAllAgree(timeout_ns=5), "1? 1+ 2+ 2# 1a", "undecided"),
         (CommitsIfAllAgree(timeout_ns=5), "1? 1+ 2- 1a", "undecided"),
         (CommitsIfAllAgree(timeout_ns=5), "1? 1+ 1a 2+", "undecided"),
-        (DecidesInTheEnd(bound=3, period=1), "1+ 2+ 1c heal . 2c", "upheld"),
-        (DecidesInTheEnd(bound=3, period=1), "1+ 2+ 1c heal . . . 2c", "late"),
-        (DecidesInTheEnd(bound=3, period=1), "1+ 2+ 1c heal . . . .", "stuck"),
-        (DecidesInTheEnd(bound=3, period=1), "1+ 2+ 1c heal . .", "undecided"),
-        (DecidesInTheEnd(bound=3, period=1), "heal 1+ . 1c", "upheld"),
-        (DecidesInTheEnd(bound=3, period=1), "heal 1+ . . . . 1c", "late"),
-        (DecidesInTheEnd(bound=3, period=1), "1+ 1c heal . . . .", "undecided"),
-        (DecidesInTheEnd(bound=3, period=1), "1+ 1c . . . .", "undecided"),
-        (DecidesWithoutCoordinator(bound=2), "1? 2+ 1# . . . 1^ 2c", "blocked"),
-        (DecidesWithoutCoordinator(bound=2), "1? 2+ 1# . . .", "blocked"),
-        (DecidesWithoutCoordinator(bound=2), "1? 2+ 1# . 2a . 1^", "upheld"),
-        (DecidesWithoutCoordinator(bound=2), "1? 2+ 1# . 1^ 2c", "undecided"),
-        (DecidesWithoutCoordinator(bound=2), "1? 2+ 1# 2# . 2^ . 1^ 2c", "undecided"),
-        (DecidesWithoutCoordinator(bound=2), "1? 1+ 1# . . . 1^ 1c", "undecided"),
+        (CommitTermination(bound=3, period=1), "1+ 2+ 1c heal . 2c", "upheld"),
+        (CommitTermination(bound=3, period=1), "1+ 2+ 1c heal . . . 2c", "late"),
+        (CommitTermination(bound=3, period=1), "1+ 2+ 1c heal . . . .", "stuck"),
+        (CommitTermination(bound=3, period=1), "1+ 2+ 1c heal . .", "undecided"),
+        (CommitTermination(bound=3, period=1), "heal 1+ . 1c", "upheld"),
+        (CommitTermination(bound=3, period=1), "heal 1+ . . . . 1c", "late"),
+        (CommitTermination(bound=3, period=1), "1+ 1c heal . . . .", "undecided"),
+        (CommitTermination(bound=3, period=1), "1+ 1c . . . .", "undecided"),
+        (NonBlocking(bound=2), "1? 2+ 1# . . . 1^ 2c", "blocked"),
+        (NonBlocking(bound=2), "1? 2+ 1# . . .", "blocked"),
+        (NonBlocking(bound=2), "1? 2+ 1# . 2a . 1^", "upheld"),
+        (NonBlocking(bound=2), "1? 2+ 1# . 1^ 2c", "undecided"),
+        (NonBlocking(bound=2), "1? 2+ 1# 2# . 2^ . 1^ 2c", "undecided"),
+        (NonBlocking(bound=2), "1? 1+ 1# . . . 1^ 1c", "undecided"),
     ],
 )
 def test_a_transaction_is_held_against_the_rules_of_commitment(judge: Judge, told: str, expected: str) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.claims.replication.checkers.primary import EndsAsPrimary, PastStates
+from upheld.claims.replication.checkers.primary import ConsistentPrefix, ConvergesToPrimary
 from upheld.histories.evidence import Evidence
 from upheld.histories.notation import parse
 from upheld.testing.traces import MS, cases, outcome, story, trace
@@ -33,7 +33,7 @@ BEGIN = "n1 leads 1; n1 state 0 {}; n1 state 1 {}; n1 state 2 {};"
     ),
 )
 def test_a_replica_goes_through_states_of_the_primary(text: str, expected: str) -> None:
-    assert outcome(PastStates().check(trace(text))) == expected
+    assert outcome(ConsistentPrefix().check(trace(text))) == expected
 
 
 HEALED = "@90 n1 leads 1; n1 state 0 {}; n2 state 0 {}; n1 state 1 {};"
@@ -55,16 +55,16 @@ HEALED = "@90 n1 leads 1; n1 state 0 {}; n2 state 0 {}; n1 state 1 {};"
 )
 def test_every_node_ends_in_the_state_of_the_primary(text: str, expected: str) -> None:
     history = parse(f"phases info heal time={100 * MS}\nphases info final time={1000 * MS}")
-    judge = EndsAsPrimary(bound=100 * MS, period=10 * MS)
+    judge = ConvergesToPrimary(bound=100 * MS, period=10 * MS)
     assert outcome(judge(Evidence(history, trace(text)))) == expected
 
 
 def test_without_a_heal_nobody_owes_anything() -> None:
-    assert outcome(EndsAsPrimary(bound=1)(Evidence(parse(""), trace(HEALED)))) == "undecided"
+    assert outcome(ConvergesToPrimary(bound=1)(Evidence(parse(""), trace(HEALED)))) == "undecided"
 
 
 def test_a_state_that_comes_back_is_shown_with_the_one_after_it() -> None:
-    assert story(PastStates().check(trace(BEGIN + "n2 state 2 {}; n2 state 1 {}"))).splitlines() == [
+    assert story(ConsistentPrefix().check(trace(BEGIN + "n2 state 2 {}; n2 state 1 {}"))).splitlines() == [
         "n2 goes back to a state that the primary had before:",
         "  at 3 ms: n1 state (digest 1, fields {})",
         "  at 5 ms: n2 state (digest 2, fields {})",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.runs.load_balance import BalancedRequests
-from upheld.claims.replication.checkers.reading_replicas import AnswersWithoutPrimary, ClientsSurvive, SearchMatchesGet
+from upheld.claims.replication.checkers.replica_reads import AvailableWithoutPrimary, ClientsSurvive, SearchMatchesGet
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.histories.notation import parse
@@ -47,7 +47,7 @@ END = ";900 phases info final"
 def test_reads_are_answered_while_the_primary_is_down_and_most_nodes_are_up(
     notes: str, events: str, expected: str
 ) -> None:
-    judge = AnswersWithoutPrimary(actions=frozenset({"get"}), bound=100 * MS)
+    judge = AvailableWithoutPrimary(actions=frozenset({"get"}), bound=100 * MS)
     assert outcome(judge(Evidence(history(events), trace(notes, nodes=("n1", "n2", "n3"))))) == expected
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.claims.sharding.checkers.placement import AnsweredDuringMigration, LocalScans, before_migration
+from upheld.claims.sharding.checkers.placement import AvailableDuringMigration, LocalScans, before_migration
 from upheld.histories.evidence import Evidence
 from upheld.histories.notation import parse
 from upheld.testing.traces import MS, cases, outcome, story, trace
@@ -57,11 +57,11 @@ def evidence(text: str) -> Evidence:
     ),
 )
 def test_while_keys_move_whoever_asks_is_answered_or_refused(text: str, expected: str) -> None:
-    assert outcome(AnsweredDuringMigration(bound=100 * MS)(evidence(text))) == expected
+    assert outcome(AvailableDuringMigration(bound=100 * MS)(evidence(text))) == expected
 
 
 def test_who_was_blocked_is_told_with_the_move() -> None:
-    assert story(AnsweredDuringMigration(bound=100 * MS)(evidence(LATE + MOVING + ARRIVED))).splitlines() == [
+    assert story(AvailableDuringMigration(bound=100 * MS)(evidence(LATE + MOVING + ARRIVED))).splitlines() == [
         "n1 was up, and giving keys away until 500 ms:",
         "  at 10 ms: n1 moving (first 1, last 10, to n2)",
         "One of them was asked for at 20 ms, and had no answer 100 ms later:",

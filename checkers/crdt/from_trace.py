@@ -33,7 +33,7 @@ class Lattice(Protocol):
 
 
 @dataclass(frozen=True)
-class Lawful:
+class SemilatticeLaws:
     """Checks that the recorded replica states form a join semilattice and only grow.
 
     Attributes:
@@ -72,7 +72,7 @@ class CrdtChecker(Protocol):
 
 
 @dataclass(frozen=True)
-class Specified:
+class MatchesSpecification:
     """Checks the value of each noted state against a specification, given the updates that the replica had delivered."""
 
     by: CrdtChecker

@@ -18,7 +18,7 @@ CHOICES_MAX: Final = 20_000
 """The maximum number of search nodes to visit before giving up."""
 
 
-FEWER: Final = 50
+MINIMIZE_CHOICES_MAX: Final = 50
 """The maximum number of search nodes for each search while minimizing an unsatisfiable set."""
 
 
@@ -30,7 +30,7 @@ class Before(NamedTuple):
     read: LocalOperation
 
 
-class Place(NamedTuple):
+class Position(NamedTuple):
     """The constraint on an inserted element's position in a list that was not observed.
 
     Attributes:
@@ -48,14 +48,14 @@ class Place(NamedTuple):
     insertion: LocalOperation
 
 
-Fact: TypeAlias = "Before | Place"
+Constraint: TypeAlias = "Before | Place"
 
 
-class GaveUp(Exception):
+class SearchLimitReached(Exception):
     """The search reached its limit without a result."""
 
 
-def order_of(constraints: Sequence[Fact], *, choices_max: int | None = None) -> tuple[Hashable, ...] | None:
+def find_order(constraints: Sequence[Constraint], *, choices_max: int | None = None) -> tuple[Hashable, ...] | None:
     """Return an order of all elements that satisfies the constraints, or None if there is none.
 
     Raises:
@@ -77,7 +77,7 @@ def order_of(constraints: Sequence[Fact], *, choices_max: int | None = None) -> 
     places = [
         _BitPosition(numbers[constraint.element], bits(constraint.others), bits(constraint.perhaps), constraint.at)
         for constraint in constraints
-        if isinstance(constraint, Place)
+        if isinstance(constraint, Position)
     ]
     solved = _solve(relation, places, CHOICES_MAX if choices_max is None else choices_max)
     if solved is None:
@@ -85,14 +85,14 @@ def order_of(constraints: Sequence[Fact], *, choices_max: int | None = None) -> 
     return tuple(sorted(elements, key=lambda element: solved.before[numbers[element]].bit_count()))
 
 
-def fewest(constraints: Sequence[Fact]) -> Sequence[Fact]:
+def minimal_core(constraints: Sequence[Constraint]) -> Sequence[Constraint]:
     """Return a minimal unsatisfiable subset of unsatisfiable constraints.
 
     Binary search finds the shortest unsatisfiable prefix, whose last constraint belongs to the subset, and then repeats
     on the constraints before it. This takes O(log n) searches per constraint found. If a search reaches its limit, the
     result may not be minimal.
     """
-    found: list[Fact] = []
+    found: list[Constraint] = []
     while constraints and not _is_unsatisfiable(found):
         least, most = 0, len(constraints)
         while most - least > 1:
@@ -106,14 +106,14 @@ def fewest(constraints: Sequence[Fact]) -> Sequence[Fact]:
     return found[::-1]
 
 
-def _is_unsatisfiable(constraints: Sequence[Fact]) -> bool:
+def _is_unsatisfiable(constraints: Sequence[Constraint]) -> bool:
     try:
-        return order_of(constraints, choices_max=FEWER) is None
-    except GaveUp:
+        return find_order(constraints, choices_max=MINIMIZE_CHOICES_MAX) is None
+    except SearchLimitReached:
         return False
 
 
-def _elements(constraint: Fact) -> Iterator[Hashable]:
+def _elements(constraint: Constraint) -> Iterator[Hashable]:
     if isinstance(constraint, Before):
         yield from (constraint.one, constraint.other)
     else:
@@ -204,7 +204,7 @@ def _solve(relation: _Relation, places: Sequence[_BitPosition], choices_max: int
             tried = _Relation(relation.before[:], relation.behind[:])
             if tried.put(some, others):
                 stack.append(tried)
-    raise GaveUp
+    raise SearchLimitReached
 
 
 def _propagate(relation: _Relation, places: Sequence[_BitPosition]) -> int | None:

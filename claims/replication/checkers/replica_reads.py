@@ -19,7 +19,7 @@ from ....histories.trace import LIFECYCLE, Note, Trace
 from ....histories.values import identity, to_json
 
 
-class AnswersWithoutPrimary:
+class AvailableWithoutPrimary:
     """Checks that an operation invoked while the primary is down and a majority is up succeeds within the bound.
 
     The primary is the last node to note `leads`. It counts as down from its crash until the next `leads` note. Use
@@ -67,7 +67,9 @@ class AnswersWithoutPrimary:
             crash = next((crash for crash, back_ns in outages if crash.time <= began_ns < back_ns), None)
             if crash is None or operation.action not in self.actions or operation.argument is not None:
                 continue
-            missing = sum(any(time.meets(began_ns, began_ns + bound_ns) for time in down[node]) for node in trace.nodes)
+            missing = sum(
+                any(time.overlaps(began_ns, began_ns + bound_ns) for time in down[node]) for node in trace.nodes
+            )
             if 2 * missing < len(trace.nodes):
                 yield operation, crash
 

@@ -15,7 +15,7 @@ from .execution import CrdtExecution, LocalOperation
 
 
 @dataclass(frozen=True, kw_only=True)
-class OfReads:
+class CrdtSpecification:
     """Checks that every read returns what the specification requires, and that every update meets its precondition.
 
     Attributes:
@@ -69,6 +69,6 @@ def elements_of(read: LocalOperation) -> tuple[Value, ...] | None:
     return read.result if isinstance(read.result, tuple) else None
 
 
-def no_collection(read: LocalOperation) -> str:
+def not_a_collection_reason(read: LocalOperation) -> str:
     """Return the undecided reason for a read whose result is not a collection."""
     return f"not applicable: {read} did not return an array"
