@@ -48,7 +48,7 @@ class Position(NamedTuple):
     insertion: LocalOperation
 
 
-Constraint: TypeAlias = "Before | Place"
+Constraint: TypeAlias = "Before | Position"
 
 
 class SearchLimitReached(Exception):

@@ -92,10 +92,15 @@ class Deadline:
         )
 
     def refuted(
-        self, kind: str, story: tuple[str, ...], *, operations: Sequence[Operation] = (), facts: Sequence[Note] = ()
+        self,
+        kind: str,
+        explanation: tuple[str, ...],
+        *,
+        operations: Sequence[Operation] = (),
+        facts: Sequence[Note] = (),
     ) -> Refuted:
         """Return a refutation with the bound as evidence."""
-        anomaly = Anomaly(kind, story, operations=tuple(operations), facts=tuple(facts))
+        anomaly = Anomaly(kind, explanation, operations=tuple(operations), facts=tuple(facts))
         return Refuted(anomaly, checker=self.checker, method=METHOD, evidence={"bound_ns": self.bound_ns})
 
     def describe(self, what: str) -> str:

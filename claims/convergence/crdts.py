@@ -232,4 +232,4 @@ def claims_about(of: str, crdt: CrdtDescription) -> Iterator[Claim]:
     )
 
 
-CLAIMS: Final = tuple(claim for name, told in TYPES.items() for claim in claims_about(name, told))
+CLAIMS: Final = tuple(claim for name, crdt in TYPES.items() for claim in claims_about(name, crdt))

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.crdt.laws import _chosen, merge_is_a_join, updates_inflate
+from upheld.checkers.crdt.laws import _combinations, merge_is_a_join, updates_inflate
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 
 SETS = [frozenset(chosen) for chosen in ("", "a", "b", "ab", "bc", "abc")]
@@ -62,8 +62,8 @@ def test_the_story_shows_the_smallest_states_that_break_the_law() -> None:
         "commutative: merge(a, b) = merge(b, a)",
         "a = 'x'",
         "b = 'y'",
-        "On the left comes 'x'",
-        "On the right comes 'y'",
+        "The left side is 'x'",
+        "The right side is 'y'",
     )
 
 
@@ -96,6 +96,6 @@ def test_samples_are_different_combinations_and_all_of_them_where_they_are_few(
     many: int, arity: int, tries: int
 ) -> None:
     everything = list(product(range(many), repeat=arity))
-    found = list(_chosen(many, arity, tries))
+    found = list(_combinations(many, arity, tries))
     assert len(set(found)) == len(found) == min(tries, len(everything))
     assert set(found) <= set(everything)

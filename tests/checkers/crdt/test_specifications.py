@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.crdt import list_order as places
+from upheld.checkers.crdt import list_order
 from upheld.checkers.crdt.counters import CounterSum
 from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation, execution_of, updates_of
 from upheld.checkers.crdt.lists import StrongList
@@ -44,10 +44,13 @@ def judged(checker: CrdtSpecification | EachKey, *steps: LocalOperation) -> str:
 @pytest.mark.parametrize(
     ("steps", "what"),
     [
-        ((update("a", "add", 1), update("a", "add", 2)), "two operations have one id"),
-        ((update("a", "add", 1, saw="b"),), "sees what is no operation"),
-        ((update("a", "add", 1, saw="a"),), "sees itself"),
-        ((update("a", "add", 1, saw="b"), update("b", "add", 2, saw="a")), "sees itself, or what sees it in turn"),
+        ((update("a", "add", 1), update("a", "add", 2)), "two operations have the same id"),
+        ((update("a", "add", 1, saw="b"),), "sees an unknown operation"),
+        ((update("a", "add", 1, saw="a"),), "is on or after a cycle"),
+        (
+            (update("a", "add", 1, saw="b"), update("b", "add", 2, saw="a")),
+            "is on or after a cycle in the visibility relation",
+        ),
     ],
 )
 def test_what_is_no_execution_is_malformed(steps: tuple[LocalOperation, ...], what: str) -> None:
@@ -94,7 +97,7 @@ def test_an_update_saw_what_its_replica_had_when_it_was_made_whoever_notes_first
 
 def test_a_trace_must_not_take_in_what_nobody_made() -> None:
     trace = Trace([Note(1, "n1", "merged", (("a",),))])
-    with pytest.raises(MalformedHistory, match='n1 takes in "a", which is no known update'):
+    with pytest.raises(MalformedHistory, match='n1 delivers the unknown update "a"'):
         execution_of(trace, {}, lambda note: note.fact("digest"))
 
 
@@ -176,7 +179,7 @@ def test_the_story_of_a_remove_that_came_too_early() -> None:
     assert verdict.anomaly.story == (
         "x: remove(1)",
         "It had seen no add of the element",
-        "So 1 was not there, and could not be removed",
+        "So 1 was not in the set and could not be removed",
     )
 
 
@@ -185,7 +188,7 @@ def test_the_story_of_an_element_that_comes_back() -> None:
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
         "r: read() -> [1] saw 2 updates",
-        "It shows 1",
+        "It returns 1",
         "a: add(1) had been seen by x: remove(1), which the read saw",
     )
 
@@ -227,7 +230,7 @@ def test_the_story_of_a_write_that_loses_to_what_it_replaces() -> None:
     assert verdict.anomaly.story == (
         'a: write("A") has the timestamp [1,"n1"]',
         'Its replica had seen b: write("B"), with the timestamp [1,"n2"]',
-        "A new timestamp has to be larger than all that were seen: this write loses to what it replaces",
+        "A new timestamp must exceed all visible ones, or the write loses to a value that it should replace",
     )
 
 
@@ -404,19 +407,19 @@ def test_the_story_of_an_insertion_is_told_with_the_list_after_it_or_else_with_w
     assert isinstance(seen, Refuted)
     assert seen.anomaly.story == (
         'y: insert(1, "y")',
-        'r: read() -> ["y","x"] saw that, and all that it had seen, and no more',
-        'So "y" has to stand at 1, and it stands at 0',
+        'r: read() -> ["y","x"] saw exactly this insertion and the updates visible to it',
+        'So "y" must be at 1, but it is at 0',
     )
     assert isinstance(unseen, Refuted)
     assert unseen.anomaly.story == (
-        '"y" stands before "x" in r: read() -> ["z","y","x"]',
-        'y: insert(1, "y") went into a list of "x": all of them before "y"',
-        "No order of the elements has every insertion in its place",
+        '"y" precedes "x" in r: read() -> ["z","y","x"]',
+        'y: insert(1, "y") inserted into a list of "x": all of them must precede "y"',
+        "No order of the elements puts every insertion at its index",
     )
 
 
 def test_an_order_that_takes_too_long_to_find_leaves_it_open(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(places, "CHOICES_MAX", 1)
+    monkeypatch.setattr(list_order, "CHOICES_MAX", 1)
     between = (insert("x", 0), insert("y", 0), insert("z", 1, "xy"), insert("w", 0), text("w", "w"))
     assert judged(StrongList(), *between) == "undecided"
 
@@ -425,9 +428,9 @@ def test_the_story_and_the_graph_of_two_orders() -> None:
     verdict = StrongList().check(CrdtExecution((X, Y, read(("x", "y"), "xy"), read(("y", "x"), "xy", "s"))))
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story == (
-        '"x" stands before "y" in r: read() -> ["x","y"]',
-        '"y" stands before "x" in s: read() -> ["y","x"]',
-        "No order of the elements suits these reads",
+        '"x" precedes "y" in r: read() -> ["x","y"]',
+        '"y" precedes "x" in s: read() -> ["y","x"]',
+        "No total order of the elements is consistent with these reads",
     )
     assert verdict.anomaly.graph is not None
     assert set(verdict.anomaly.graph.edges()) == {("x", "y"), ("y", "x")}

@@ -29,9 +29,9 @@ def test_the_way_is_told_message_by_message() -> None:
     """
     assert story(ElectionSafety().check(trace(text))) == (
         f"{TWO_LEADERS}\n"
-        "The way from n1 to n3:\n"
-        "  n1 sent append_entries to n2 at 3 ms, which took it at 5 ms\n"
-        "  n2 sent request_vote to n3 at 8 ms, which took it at 12 ms"
+        "Message chain from n1 to n3:\n"
+        "  n1 sent append_entries to n2 at 3 ms, delivered at 5 ms\n"
+        "  n2 sent request_vote to n3 at 8 ms, delivered at 12 ms"
     )
 
 
@@ -47,7 +47,7 @@ def test_of_several_ways_that_with_the_fewest_messages_is_told() -> None:
         @20 n3 leads 2
     """
     assert story(ElectionSafety().check(trace(text))).endswith(
-        "The way from n1 to n3:\n  n1 sent append_entries to n3 at 6 ms, which took it at 15 ms"
+        "Message chain from n1 to n3:\n  n1 sent append_entries to n3 at 6 ms, delivered at 15 ms"
     )
 
 
@@ -61,7 +61,7 @@ def test_what_was_sent_before_the_first_event_or_came_after_the_last_is_no_way()
         @25 n3 deliver m2 n1 append_entries
     """
     assert story(ElectionSafety().check(trace(text))).endswith(
-        "In between, n3 heard nothing from n1, directly or through others."
+        "In between, no message from n1 reached n3, directly or indirectly."
     )
 
 
@@ -79,5 +79,5 @@ def test_a_message_that_arrives_twice_is_one_step() -> None:
         n2 decided 1 b
     """
     assert story(Agreement().check(trace(text))).endswith(
-        "The way from n1 to n2:\n  n1 sent decide to n2 at 2 ms, which took it at 3 ms"
+        "Message chain from n1 to n2:\n  n1 sent decide to n2 at 2 ms, delivered at 3 ms"
     )

@@ -176,18 +176,18 @@ def test_a_decision_is_owed_to_who_asks() -> None:
 def test_the_stories_say_what_was_allowed_and_what_happened() -> None:
     late = Evidence(history(FAILING + "1130 20 invoke put; 1135 20 ok put"))
     assert story(Progress(bound=BOUND)(late)) == (
-        "By 1110 ms, 100 ms after 1010 ms, there had to be an answer.\n"
-        "It came too late:\n"
+        "Expected a successful response by 1110 ms (100 ms after 1010 ms).\n"
+        "The response was late:\n"
         "  invoked at 1010 ms, info at 1060 ms: process 0: put() -> ?\n"
         "  invoked at 1060 ms, info at 1130 ms: process 10: put() -> ?\n"
         "  invoked at 1130 ms, ok at 1135 ms: process 20: put() -> null"
     )
     stuck = Evidence(history(HEAL + "2000 phases info final"), trace("@10 n1 leads 1; @20 n1 crash fault"))
     assert story(Reelection(bound=BOUND)(stuck)) == (
-        "By 1100 ms, 100 ms after 1000 ms, there had to be a leader after n1.\n"
+        "Expected a leader after n1 by 1100 ms (100 ms after 1000 ms).\n"
         "  at 10 ms: n1 leads (term 1)\n"
         "  at 20 ms: n1 crash (why fault)\n"
-        "It never came: nothing happened at any node after 1000 ms, and the run went on until 2000 ms."
+        "It never happened: all nodes were idle from 1000 ms until the run ended at 2000 ms."
     )
 
 

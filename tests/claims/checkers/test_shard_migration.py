@@ -62,11 +62,11 @@ def test_while_keys_move_whoever_asks_is_answered_or_refused(text: str, expected
 
 def test_who_was_blocked_is_told_with_the_move() -> None:
     assert story(AvailableDuringMigration(bound=100 * MS)(evidence(LATE + MOVING + ARRIVED))).splitlines() == [
-        "n1 was up, and giving keys away until 500 ms:",
+        "n1 was up and migrating keys until 500 ms:",
         "  at 10 ms: n1 moving (first 1, last 10, to n2)",
-        "One of them was asked for at 20 ms, and had no answer 100 ms later:",
+        "A request for one of them at 20 ms had no response after 100 ms:",
         "  process 0: create(5) -> ?",
-        "While keys move, whoever asks for them is answered, or refused and told to try again.",
+        "A request for a migrating key must succeed or be rejected so that the client can retry.",
     ]
 
 

@@ -57,5 +57,5 @@ def test_what_a_reader_is_told_is_held_against_a_specification() -> None:
     for value, expected in (((7,), "upheld"), ((), "missing-element")):
         told = Note(3, "a", "state", ((1,), Map({"value": value})))
         assert kind_of(MatchesSpecification(AddWins())(evidence(*made, told))) == expected
-    with pytest.raises(MalformedHistory, match="does not say what a reader is told"):
+    with pytest.raises(MalformedHistory, match="has no read value"):
         MatchesSpecification(AddWins())(evidence(*made, state(3, 1)))
