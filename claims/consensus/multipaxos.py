@@ -81,8 +81,8 @@ CLAIMS: Final = (
         antecedent=leader_changes,
     ),
     _claim(
-        id="Validity: every decided command was proposed or is a no-op.",
-        statement="Only a command that was proposed, or a no-op, is decided.",
+        id="multipaxos.validity",
+        statement="Validity: every decided command was proposed or is a no-op.",
         source=f"{PAXOS_MADE_SIMPLE}, 2.1 and 3",
         by=trials(Validity()),
     ),
