@@ -1,4 +1,4 @@
-"""Events that become columns, one by one or many at once."""
+"""Construction of `Columns` from single events or batches of events."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class ColumnsBuilder:
         error: Value = None,
         extra: Map = NOTHING,
     ) -> int:
-        """Append one event; answers its index."""
+        """Append one event and return its index."""
         index = len(self._kind)
         self._process.append(self._processes.code(process))
         self._kind.append(CODES[kind])
@@ -78,11 +78,13 @@ class ColumnsBuilder:
         error: Sequence[Value],
         extra: Sequence[Map] = (),
     ) -> None:
-        """Append many events: what `add` does for each, several times as fast."""
+        """Append a batch of events, several times faster than calling `add` for each."""
         begin = len(self)
-        told: list[Any] = [MISSING] * (2 * len(key))  # keys and values share a table, and are numbered as they come
-        told[::2], told[1::2] = [MISSING if each is None else each for each in key], value
-        codes = self._values.codes(told)
+        interleaved: list[Any] = [MISSING] * (
+            2 * len(key)
+        )  # keys and values share a table; interleave them to keep code order
+        interleaved[::2], interleaved[1::2] = [MISSING if each is None else each for each in key], value
+        codes = self._values.codes(interleaved)
         columns = (
             (self._key, codes[::2]),
             (self._value, codes[1::2]),
@@ -100,11 +102,11 @@ class ColumnsBuilder:
         self._extras.update({index: each for index, each in enumerate(extra, begin) if each})
 
     def add_event(self, event: Event) -> int:
-        """Append one event, whatever its index was; answers its index here."""
+        """Append `event`, ignoring its own index, and return its new index."""
         return self.add(**fields_of(event))
 
     def add_columns(self, columns: Columns) -> None:
-        """Append all events of these."""
+        """Append all events of `columns`."""
         begin, values = len(self), self._values.codes(columns.values)
         coded = (
             (self._key, values, columns.key),
@@ -115,7 +117,9 @@ class ColumnsBuilder:
             (self._node, self._nodes.codes(columns.nodes), columns.node),
         )
         for column, known, codes in coded:
-            column.frombytes(np.append(known, np.int32(ABSENT))[codes].tobytes())  # ABSENT is the last place
+            column.frombytes(
+                np.append(known, np.int32(ABSENT))[codes].tobytes()
+            )  # ABSENT (-1) selects the appended element
         self._kind.frombytes(columns.kind.tobytes())
         self._time.frombytes(columns.time.tobytes())
         for row in np.flatnonzero(np.isin(columns.index, [*columns.errors, *columns.extras])).tolist():
@@ -126,14 +130,14 @@ class ColumnsBuilder:
                 self._extras[begin + row] = columns.extras[index]
 
     def texts(self) -> Sequence[Any]:
-        """The tables as the native core has them, which may add to them from now on."""
+        """Return the Rust core's view of the value tables. From the first call on, the core may add to them."""
         if not self._texts:
             self._use(shared := [NativeTable(table) for table in self._tables])
             self._texts = [table.texts for table in shared]
         return self._texts
 
     def add_coded(self, arrays: Sequence[bytes], errors: Iterable[tuple[int, Value]]) -> None:
-        """Append events that the native core has coded by `texts`, with the errors of some of their rows."""
+        """Append events that the Rust core has encoded with the tables from `texts`. `errors` holds (row, error) pairs."""
         begin = len(self)
         self._errors.update({begin + row: error for row, error in errors})
         codes = (self._process, self._action, self._session, self._node, self._key, self._value)
@@ -141,27 +145,30 @@ class ColumnsBuilder:
             column.frombytes(more)
 
     def columns(self) -> Columns:
-        """All that was added so far."""
+        """Return a copy of the events added so far."""
         return self._columns(tuple(self._values.values), np.array)
 
     def finish(self) -> tuple[Columns, Table | NativeTable]:
-        """The same without a copy, so that no event may follow; the values stay in their table, for not all may be needed."""
+        """Return the columns without copying them; no event may be added afterwards.
+
+        The values are returned in their table, because the caller may not need to decode all of them.
+        """
         return self._columns((), np.frombuffer), self._values
 
-    def _columns(self, values: Sequence[Value], made: Callable[..., Any]) -> Columns:
+    def _columns(self, values: Sequence[Value], to_array: Callable[..., Any]) -> Columns:
         processes, actions = tuple(self._processes.values), tuple(self._actions.values)
-        kind = made(self._kind, dtype=np.int8)
-        process, action = made(self._process, dtype=np.int32), made(self._action, dtype=np.int32)
+        kind = to_array(self._kind, dtype=np.int8)
+        process, action = to_array(self._process, dtype=np.int32), to_array(self._action, dtype=np.int32)
         return Columns(
             index=np.arange(len(self), dtype=np.int64),
             kind=kind,
-            time=made(self._time, dtype=np.int64),
+            time=to_array(self._time, dtype=np.int64),
             process=process,
             action=action,
-            key=made(self._key, dtype=np.int32),
-            value=made(self._value, dtype=np.int32),
-            session=made(self._session, dtype=np.int32),
-            node=made(self._node, dtype=np.int32),
+            key=to_array(self._key, dtype=np.int32),
+            value=to_array(self._value, dtype=np.int32),
+            session=to_array(self._session, dtype=np.int32),
+            node=to_array(self._node, dtype=np.int32),
             processes=processes,
             clients=clients_among(processes, actions, process, action, kind),
             actions=actions,
@@ -176,7 +183,7 @@ class ColumnsBuilder:
 def clients_among(
     processes: Sequence[Process], actions: Sequence[str], process: Codes, action: Codes, kind: Codes
 ) -> npt.NDArray[np.bool_]:
-    """Which processes are clients: whoever did more than inform, by a number or by a name."""
+    """Return a mask of the client processes: those with an event other than `info`, except for reserved names."""
     clients = np.zeros(len(processes), dtype=np.bool_)
     acts = kind != CODES[Kind.INFO]
     clients[process[acts]] = True

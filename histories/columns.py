@@ -1,4 +1,4 @@
-"""Events as arrays of numbers and tables of what the numbers mean: small in memory, and readable by native code."""
+"""Columnar storage of events: arrays of integer codes and their lookup tables, compact and readable by the Rust core."""
 
 from __future__ import annotations
 
@@ -17,24 +17,25 @@ from .values import PLAIN, Map, Value, identity
 Codes: TypeAlias = npt.NDArray[np.signedinteger[Any]]
 
 KINDS: Final = (Kind.INVOKE, Kind.OK, Kind.FAIL, Kind.INFO)
-"""The kinds in the order of their codes in the column `kind`."""
+"""The event kinds, indexed by their code in the `kind` column."""
 
 CODES: Final = {kind: code for code, kind in enumerate(KINDS)}
 NO_TIME: Final = -(2**63)
 ABSENT: Final = -1
-"""The code of a MISSING value, of a None key, session or node."""
+"""The code for a MISSING value, and for a key, session or node of None."""
 
 ARRAYS: Final = ("index", "process", "kind", "action", "key", "value", "time", "session", "node")
-"""The members that have one element to each event."""
+"""The fields of `Columns` that have one element per event."""
 
 
 class Columns(msgspec.Struct, frozen=True, kw_only=True):
-    """Events as arrays of one length, and the tables that their codes point into.
+    """Events as arrays of equal length, with the tables that their codes index.
 
-    `process`, `action`, `key`, `value`, `session` and `node` are codes (int32) into the tables; ABSENT (-1) in `value` is
-    MISSING, in `key`, `session` and `node` it is None. `kind` is a code (int8) into KINDS. `time` is int64 nanoseconds,
-    NO_TIME where the event has none. `index` is the place in the recorded history. Sparse members are dicts by index.
-    Values are interned by `identity`: two codes are equal exactly when the values are the same as JSON.
+    `process`, `action`, `key`, `value`, `session` and `node` are int32 codes into the tables. ABSENT (-1) means MISSING
+    in
+    `value`, and None in `key`, `session` and `node`. `kind` is an int8 code into KINDS. `time` is int64 nanoseconds, or
+    NO_TIME. `index` is the position in the recorded history. The sparse fields are dicts keyed by index.
+    Values are interned by `identity`, so two codes are equal if and only if the values are equal as JSON.
     """
 
     index: npt.NDArray[np.int64]
@@ -48,10 +49,10 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
     node: npt.NDArray[np.int32]
     processes: Sequence[Process]
     clients: npt.NDArray[np.bool_]
-    """Which processes are clients."""
+    """For each process, whether it is a client."""
     actions: Sequence[str]
     values: Sequence[Value]
-    """Keys and values share one table."""
+    """The table shared by keys and values."""
     sessions: Sequence[Process]
     nodes: Sequence[str]
     errors: dict[int, Value]
@@ -62,11 +63,11 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
             getattr(self, name).flags.writeable = False
 
     def take(self, chosen: Any) -> Columns:
-        """The chosen rows (a slice, a mask or places), with the same tables."""
+        """Return the rows selected by a slice, mask or index array. The tables are shared."""
         return msgspec.structs.replace(self, **{name: getattr(self, name)[chosen] for name in ARRAYS})
 
     def event(self, row: int) -> Event:
-        """The event in this row."""
+        """Return the event in `row`."""
         index = int(self.index[row])
         value, key, time = int(self.value[row]), int(self.key[row]), int(self.time[row])
         session, node = int(self.session[row]), int(self.node[row])
@@ -85,11 +86,11 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
         )
 
     def is_client(self) -> npt.NDArray[np.bool_]:
-        """Which rows are events of clients."""
+        """Return a mask of the rows that are client events."""
         return self.clients[self.process]
 
     def does(self, actions: Collection[str]) -> npt.NDArray[np.bool_]:
-        """Which rows are events of one of these actions."""
+        """Return a mask of the rows whose action is in `actions`."""
         return np.array([action in actions for action in self.actions], dtype=np.bool_)[self.action]
 
 
@@ -97,9 +98,9 @@ _ITSELF: Final = PLAIN | {Missing}
 
 
 class Table:
-    """Distinct values, each with a code; values meet under one code exactly when they are the same as JSON.
+    """An interning table that gives two values the same code if and only if they are equal as JSON.
 
-    What stands for the absence of a value has the code ABSENT, and is none of the values.
+    The `absent` marker has the code ABSENT and is not stored in `values`.
     """
 
     __slots__ = ("_absent", "_codes", "values")
@@ -110,13 +111,13 @@ class Table:
         self._codes: dict[Any, int] = {absent: ABSENT}
 
     def code(self, value: Any) -> int:
-        """The code of this value, a new one if it was never seen."""
+        """Return the code of `value`, assigning one if it is new."""
         key = value if type(value) in _ITSELF else identity(value)
         code = self._codes.get(key)
         return self._new(key, value) if code is None else code
 
     def codes(self, values: Sequence[Any]) -> npt.NDArray[np.int32]:
-        """The codes of many."""
+        """Return the codes of `values`, assigning codes to new ones."""
         types = {*map(type, values)}
         if types <= {type(self._absent)}:
             return np.full(len(values), ABSENT, dtype=np.int32)
@@ -124,7 +125,7 @@ class Table:
         try:
             return self._known(keys)
         except KeyError:  # some are new
-            if keys is values and type(self) is Table:  # each is its own key: all at once
+            if keys is values and type(self) is Table:  # each value is its own key, so add them in bulk
                 new = [*filterfalse(self._codes.__contains__, dict.fromkeys(keys))]
                 self._codes.update(zip(new, count(len(self.values))))
                 self.values += new
@@ -144,40 +145,40 @@ class Table:
 
 
 class Words(Table):
-    """Distinct words. One is the same in each of Unicode's forms: an accent may be a character of its own, as macOS has it."""
+    """An interning table for strings that ignores Unicode normalization (macOS writes accents as separate characters)."""
 
     __slots__ = ()
 
     def _new(self, key: Any, value: Any) -> int:
-        usual = normalize("NFC", value)
-        code = self._codes.get(usual)
+        normalized = normalize("NFC", value)
+        code = self._codes.get(normalized)
         if code is None:
-            code = self._codes[usual] = super()._new(key, value)
+            code = self._codes[normalized] = super()._new(key, value)
         self._codes[key] = code
         return code
 
 
 def sorted_by(codes: Codes) -> npt.NDArray[np.int64]:
-    """Their places by code, and those of one code in their order. O(n) for up to 65,536 codes that are not below 0."""
+    """Return the indices that stably sort non-negative `codes`. O(n) for up to 65,536 distinct codes."""
     return np.argsort(narrow(codes), kind="stable")
 
 
 def narrow(codes: Codes) -> npt.NDArray[np.unsignedinteger[Any]]:
-    """Codes that are not below 0, in the shortest numbers that hold them: those of 16 bits are sorted in linear time."""
+    """Cast non-negative `codes` to the smallest type that holds them; NumPy sorts 16-bit integers in linear time."""
     return codes.astype(np.min_scalar_type(int(codes.max(initial=0))))
 
 
 def occurring(codes: Codes) -> list[int]:
-    """The distinct codes in ascending order; none is below 0. O(n + codes), and `np.unique` would import `np.ma`."""
+    """Return the distinct non-negative `codes` in ascending order, in O(n + codes). `np.unique` would import `np.ma`."""
     return [*np.flatnonzero(np.bincount(codes)).tolist()]
 
 
 def numbered(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]]:
-    """The distinct codes in the order in which they appear first, and for each code its place among them. O(n + codes)."""
+    """Return the distinct codes in order of first appearance, and each code's position among them. O(n + codes)."""
     least = int(codes.min(initial=0))
     place = codes - least
     first = np.full(int(codes.max(initial=0)) - least + 1, len(codes))
-    first[place[::-1]] = np.arange(len(codes))[::-1]  # the last one written stays
+    first[place[::-1]] = np.arange(len(codes))[::-1]  # the last assignment wins
     occur = np.flatnonzero(first < len(codes))
     distinct = occur[np.argsort(first[occur])]
     rank = np.empty(len(first), dtype=np.int64)
@@ -186,7 +187,7 @@ def numbered(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]
 
 
 def order_of(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
-    """The places of events in the order of their indices; None where they stand so, or where two have the same index."""
+    """Return the permutation that sorts `indices`, or None if they are already sorted or contain a duplicate."""
     if np.all(indices[1:] > indices[:-1]):
         return None
     order = np.argsort(indices, kind="stable")
@@ -194,7 +195,7 @@ def order_of(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
 
 
 def reordered(columns: Columns, order: npt.NDArray[np.int64]) -> Columns:
-    """All events in this order of their places, numbered anew."""
+    """Return the events permuted by `order` and renumbered from 0."""
     place = np.empty(len(order), dtype=np.int64)
     place[order] = np.arange(len(order))
     return msgspec.structs.replace(

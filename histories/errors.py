@@ -1,11 +1,11 @@
-"""What can go wrong, and with whom.
+"""The exception hierarchy.
 
     UpheldError
-        UsageError            you asked for something that makes no sense
-        MalformedHistory      the evidence is not a history
-        NondeterministicRun   the system looked at a clock, or rolled its own dice
+        UsageError            invalid arguments or options
+        MalformedHistory      the input is not a valid history
+        NondeterministicRun   a simulated system used a real clock or its own randomness
 
-An anomaly is a result, not an error; and whatever else is raised is a bug of upheld.
+An anomaly is a result, not an error. Any other exception is a bug in upheld.
 """
 
 from __future__ import annotations
@@ -15,47 +15,47 @@ from difflib import get_close_matches
 from typing import Final
 
 SUGGESTED_MAX: Final = 5
-"""How many similar names are told at most."""
+"""The maximum number of similar names suggested in an error."""
 
 
 LISTED_MAX: Final = 40
-"""So many names are listed; of more, the first few."""
+"""The maximum number of names listed in an error; a longer list is abbreviated."""
 
 
 class UpheldError(Exception):
-    """Anything that upheld says no to; its text is meant for the person who reads it."""
+    """The base class of upheld's errors. The message is written for the user."""
 
 
 class UsageError(UpheldError):
-    """You asked for something that makes no sense; the text says what would."""
+    """An argument or option is invalid. The message says how to fix it."""
 
 
 def no_such(kind: str, name: str, known: Iterable[str], *, of: str = "") -> UsageError:
-    """What to raise when a name is none: the text asks whether a similar one was meant, or lists all that there are.
+    """Return the error for an unknown name. It suggests similar names, or else lists the known ones.
 
     Args:
-        kind: what the name would be, such as `claim`.
-        name: as somebody spelt it.
-        known: the names that there are.
-        of: whose they are, such as the system of a mutant.
+        kind: The kind of thing being named, such as `claim`.
+        name: The name that the user gave.
+        known: The valid names.
+        of: The owner of the names, such as the system that a mutant belongs to.
     """
     names = list(known)
-    near = [each for each in names if name in each.split(".")] or get_close_matches(name, names)
-    near = near[:SUGGESTED_MAX]
+    similar = [each for each in names if name in each.split(".")] or get_close_matches(name, names)
+    similar = similar[:SUGGESTED_MAX]
     head, there = (f"{of} has no", "it has") if of else ("there is no", "there are")
-    named = names if len(names) <= LISTED_MAX else [*names[:SUGGESTED_MAX], f"and {len(names) - SUGGESTED_MAX} more"]
-    told = f"did you mean {', '.join(near)}?" if near else f"{there} {', '.join(named) or 'none'}"
-    return UsageError(f"{head} {kind} {name!r}; {told}")
+    listed = names if len(names) <= LISTED_MAX else [*names[:SUGGESTED_MAX], f"and {len(names) - SUGGESTED_MAX} more"]
+    advice = f"did you mean {', '.join(similar)}?" if similar else f"{there} {', '.join(listed) or 'none'}"
+    return UsageError(f"{head} {kind} {name!r}; {advice}")
 
 
 class MalformedHistory(UpheldError):
-    """The evidence is not a history.
+    """The input is not a valid history.
 
     Attributes:
-        path: the file, or None where the history did not come from one.
-        line: the line in it, counted from 1, or None.
-        event: the event, counted from 1, where a line may hold several, or None.
-        field: the field that is wrong, or None.
+        path: The file, or None if the history did not come from a file.
+        line: The 1-based line number, or None.
+        event: The 1-based event number if a line may hold several events, or None.
+        field: The invalid field, or None.
     """
 
     def __init__(
@@ -79,7 +79,7 @@ class MalformedHistory(UpheldError):
     def located(
         self, *, path: str | None = None, line: int | None = None, event: int | None = None
     ) -> MalformedHistory:
-        """The same complaint, with what the caller knows about its place."""
+        """Return a copy of this error with the missing parts of its location filled in."""
         return MalformedHistory(
             self.problem,
             path=self.path or path,
@@ -91,10 +91,10 @@ class MalformedHistory(UpheldError):
 
 
 class NondeterministicRun(UpheldError):
-    """One plan gave two different runs.
+    """The same plan produced two different runs.
 
     Attributes:
-        difference: what differs first, or the call site that a fence caught.
+        difference: The first difference, or the call site caught by a determinism guard.
     """
 
     def __init__(self, subject: str, difference: str) -> None:

@@ -1,4 +1,4 @@
-"""Events and operations: what a client saw, one line and one request at a time."""
+"""Events (one line of a history) and operations (an invocation paired with its completion)."""
 
 from __future__ import annotations
 
@@ -13,22 +13,22 @@ Process: TypeAlias = int | str
 
 
 class Kind(StrEnum):
-    """What an event says."""
+    """The type of an event, as in Jepsen."""
 
     INVOKE = "invoke"
-    OK = "ok"  # it took effect, with this result
-    FAIL = "fail"  # it certainly took no effect, and says nothing about the state
-    INFO = "info"  # nobody knows: it may take effect at any later time, or never
+    OK = "ok"  # the operation took effect and returned this result
+    FAIL = "fail"  # it definitely had no effect, and reveals nothing about the state
+    INFO = "info"  # indeterminate: it may take effect at any later time, or never
 
 
 class Missing(msgspec.Struct, frozen=True):
-    """There is no value here; that is another thing than `null`."""
+    """The type of `MISSING`, which marks an absent value as distinct from `null`."""
 
     def __repr__(self) -> str:
         return "MISSING"
 
     def __reduce__(self) -> str:
-        return "MISSING"  # there is only one, on the other side of a pickle too
+        return "MISSING"  # unpickles to the singleton
 
 
 MISSING: Final = Missing()
@@ -36,17 +36,17 @@ NOTHING: Final = Map()
 
 
 PHASES: Final = "phases"
-"""Under this name a run of the simulator notes when it heals, rests and ends."""
+"""The process name under which the simulator records the phases of a run (heal, rest, end)."""
 OTHERS: Final = frozenset({"nemesis", PHASES, "retries"})
-"""Processes that are no clients, whatever they do: who does harm, and what the simulator notes."""
+"""Process names that are never clients: the nemesis and the simulator's own annotations."""
 OPERATOR: Final = "operator"
 MEMBERSHIP: Final = frozenset({"join", "leave"})
-"""What the operator of a simulated cluster asks for, who is no client either."""
+"""The membership changes requested by the operator of a simulated cluster. They are not client operations."""
 RESERVED: Final = OTHERS | {OPERATOR}
 
 
 def may_be_client(process: Process, action: str) -> bool:
-    """Whether a process that does this can be a client."""
+    """Return whether `process` can be a client, given that it performs `action`."""
     return process not in OTHERS and not (process == OPERATOR and action in MEMBERSHIP)
 
 
@@ -54,17 +54,17 @@ class Event(msgspec.Struct, frozen=True, kw_only=True):
     """One line of a history.
 
     Attributes:
-        index: its place in the history that was recorded, from 0; slices keep it.
-        process: who: a client, by number or by name, or somebody else (a nemesis, a phase), who is exempt from pairing.
-        kind: what it says.
-        action: what was asked for (`f` in files).
-        key: on which object, or None for the only one.
-        value: the argument of an invocation, the result of a completion; MISSING where the line has none.
-        time: nanoseconds since the run began, or None.
-        session: whose; by default the process is its own session.
-        node: which participant was asked, or answered.
-        error: what a `fail` or an `info` says about itself.
-        extra: whatever else the line held; it survives a round trip.
+        index: The 0-based position in the recorded history. Slices preserve it.
+        process: A client's number or name, or a non-client such as the nemesis, whose events are not paired.
+        kind: The event type: invoke, ok, fail or info.
+        action: The name of the operation (`f` in files).
+        key: The object operated on, or None if there is only one.
+        value: The argument of an invocation or the result of a completion; MISSING if the line has none.
+        time: Nanoseconds since the start of the run, or None.
+        session: The session. By default each process is its own session.
+        node: The node that received the request, or that responded.
+        error: The reason given by a `fail` or `info` event.
+        extra: Any other fields of the line. They are preserved when the history is written.
     """
 
     index: int = -1
@@ -81,34 +81,35 @@ class Event(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def is_client(self) -> bool:
-        """Whether a client did this, as far as the event alone tells; `History.clients` knows it for sure.
+        """Whether this event alone looks like a client's. `History.clients` is authoritative.
 
-        The `info` of a process with a name may be a fault, or what a client says of a request that timed out.
+        An `info` event of a named process is ambiguous: it may be a fault, or a client's request that timed out.
         """
         return may_be_client(self.process, self.action) and (type(self.process) is int or self.kind is not Kind.INFO)
 
 
 def fields_of(event: Event) -> dict[str, Any]:
-    """All that an event says, by the names of its fields; where it stands is not among it."""
-    told = msgspec.structs.asdict(event)
-    del told["index"]
-    return told
+    """Return all fields of `event` except `index`, by name."""
+    fields = msgspec.structs.asdict(event)
+    del fields["index"]
+    return fields
 
 
 class Operation(msgspec.Struct, frozen=True, kw_only=True):
-    """One request, from its invocation to its completion.
+    """A client request, from its invocation to its completion.
 
     Attributes:
-        action, key, process, session, node: as in its invocation; `node` is the answering one where that is known.
-        argument: the value of the invocation, None where it had none.
-        result: the value of an ok completion; MISSING where the line had none, or where there is no ok.
-        outcome: OK, FAIL or INFO; an operation that nobody completed is INFO.
-        invocation: index of the event that began it.
-        completion: index of the event that ended it, an `info` too; None when there is none.
-        began: its place in real-time order; the same as `invocation` unless the header orders by time.
-        ended: likewise for its completion; None while pending, since it may take effect at any later time.
-        invoked_ns, completed_ns: their times, where they have one.
-        error: what its `fail` or `info` said.
+        action, key, process, session, node: As in the invocation; `node` is the responding node if that is known.
+        argument: The value of the invocation, or None if it had none.
+        result: The value of an ok completion; MISSING if it had none or the outcome is not OK.
+        outcome: OK, FAIL or INFO. An operation without a completion is INFO.
+        invocation: The index of the invocation event.
+        completion: The index of the completion event, which may be an `info`; None if there is none.
+        began: The invocation's position in real-time order. It equals `invocation` unless the header orders by time.
+        ended: The completion's position in real-time order; None if pending, since it may take effect at any later
+            time.
+        invoked_ns, completed_ns: The times of the two events, if recorded.
+        error: The reason given by a `fail` or `info` completion.
     """
 
     process: Process
@@ -129,26 +130,26 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def is_pending(self) -> bool:
-        """Whether its outcome is unknown: it may take effect at any later time, or never."""
+        """Whether the outcome is indeterminate: the operation may take effect at any later time, or never."""
         return self.outcome is Kind.INFO
 
     def precedes(self, other: Operation) -> bool:
-        """Whether it had ended when the other began; otherwise neither does, or the other does."""
+        """Return whether this operation completed before `other` was invoked."""
         return self.ended is not None and self.ended < other.began
 
     def __str__(self) -> str:
-        """`process 3: cas(x, [1,2]) -> true`, as stories quote it; `-> ?` while pending, `-> fail` when it failed."""
+        """Format as `process 3: cas(x, [1,2]) -> true`, with `-> ?` if pending and `-> fail` if failed."""
         arguments = [to_json(part) for part in (self.key, self.argument) if part is not None]
         match self.outcome:
             case Kind.OK:
-                answer = "" if isinstance(self.result, Missing) else f" -> {to_json(self.result)}"
+                suffix = "" if isinstance(self.result, Missing) else f" -> {to_json(self.result)}"
             case Kind.FAIL:
-                answer = " -> fail"
+                suffix = " -> fail"
             case _:
-                answer = " -> ?"
-        return f"process {self.process}: {self.action}({', '.join(arguments)}){answer}"
+                suffix = " -> ?"
+        return f"process {self.process}: {self.action}({', '.join(arguments)}){suffix}"
 
 
 def repeats(operation: Operation) -> bool:
-    """Whether an ok completion says nothing of its own: it has no value, or only repeats the argument."""
+    """Return whether the result carries no information: it is missing, or equals the argument."""
     return isinstance(operation.result, Missing) or same(operation.result, operation.argument)

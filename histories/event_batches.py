@@ -1,4 +1,4 @@
-"""Events as rows that can be sorted."""
+"""Conversion between `Columns` and the row batches of the external sort."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .sorting import Batch, objects
 
 
 def batch_of(columns: Columns) -> Batch:
-    """All that these events say."""
+    """Return the events of `columns` as a batch of decoded values."""
     size, places = len(columns.index), columns.index.tolist()
     return {
         "process": _told(columns.processes, columns.process),
@@ -31,11 +31,11 @@ def batch_of(columns: Columns) -> Batch:
 
 
 def add_batch(batch: Batch, builder: ColumnsBuilder) -> None:
-    """Append these events; other columns say nothing."""
+    """Append the events of `batch` to `builder`, ignoring any other columns."""
     names = ("process", "kind", "action", "key", "value", "session", "node", "error", "extra")
-    told = {name: batch[name].tolist() for name in names}
-    builder.extend(time=[None if time == NO_TIME else time for time in batch["time"].tolist()], **told)
+    fields = {name: batch[name].tolist() for name in names}
+    builder.extend(time=[None if time == NO_TIME else time for time in batch["time"].tolist()], **fields)
 
 
 def _told(table: Sequence[Any], codes: Codes, absent: Any = None) -> npt.NDArray[Any]:
-    return objects((*table, absent), len(table) + 1)[codes]  # ABSENT is the last place
+    return objects((*table, absent), len(table) + 1)[codes]  # ABSENT (-1) selects the last element

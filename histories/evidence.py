@@ -1,4 +1,4 @@
-"""All that a checker ever sees of a run."""
+"""The input of a checker: the history and trace of one run."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from .trace import Trace
 
 
 class Evidence(msgspec.Struct, frozen=True):
-    """What clients saw, and what the world did.
+    """The history and the trace of one run.
 
     Attributes:
-        history: the events of clients, and of whoever hurt the system.
-        trace: the notes of nodes; empty when only a history was recorded.
+        history: The events of the clients and the nemesis.
+        trace: The notes recorded by the nodes; empty if only a history was recorded.
     """
 
     history: History

@@ -1,4 +1,4 @@
-"""Histories and traces in files: read within limits, and written."""
+"""Reading, writing and converting history and trace files."""
 
 from __future__ import annotations
 
@@ -37,26 +37,27 @@ def read_history(
     dates: First | None = None,
     limits: Limits = DEFAULT_LIMITS,
 ) -> History:
-    """The history in a file, on standard input for `-`, or in a frame (see `History.from_table`).
+    """Read a history from a file, from standard input (`-`), or from a data frame (see `History.from_table`).
 
     Args:
-        path: plain or compressed, whatever stands around the events (see `docs/files.md`).
-        format: the name of a codec; by default the file is recognised by its content.
-        lenient: leave broken lines and completions without an invocation out, and say so in the history's notes.
-        initial: the state of every cell at first, whatever the file says.
-        failed_cas: `drop`: a failed cas says nothing; `observe`: it saw another value, and is ok with the result false.
-        nil_read: `absent`: an ok read of null observes absence; `unknown`: it observed nothing.
-        columns: the names of a table's columns by what they mean, such as `{"process": "worker"}`.
-        order: `lines`, `time`: what tells which event came first, whatever the file says. By default it is the index where
-            every event has one of its own, and otherwise the order of lines.
-        clock_error_ns: how far the clocks may be apart that told the times.
-        encoding: of a file that is not in UTF-8 or UTF-16, such as `cp1252`.
-        dates: `day`, `month`: what comes first in dates such as 1/3/2026.
-        limits: how much to take in.
+        path: The file. It may be compressed, and its events may be embedded in a log (see `docs/files.md`).
+        format: The format's name. By default it is detected from the content.
+        lenient: Skip malformed lines and completions without an invocation, and list them in the history's notes.
+        initial: The initial value of every key. It overrides the file's header.
+        failed_cas: `drop` ignores a failed cas. `observe` treats it as an ok with the result false, which saw another
+            value.
+        nil_read: `absent` treats an ok read of null as observing absence. `unknown` treats it as observing nothing.
+        columns: A table's column names by role, such as `{"process": "worker"}`.
+        order: Whether `lines` or `time` determines real-time order. It overrides the file's header. By default events
+            are ordered by index if each has a distinct one, and otherwise by line.
+        clock_error_ns: The maximum skew between the clocks that recorded the times.
+        encoding: The encoding of a file that is not UTF-8 or UTF-16, such as `cp1252`.
+        dates: Whether the `day` or the `month` comes first in dates such as 1/3/2026.
+        limits: Size limits for the input.
 
     Raises:
-        UsageError: there is no such file or format, or it cannot be read.
-        MalformedHistory: it is no history; the text names the line and the field, and says what to do.
+        UsageError: The file cannot be read, or the format is unknown.
+        MalformedHistory: The input is not a valid history. The message gives the line, the field and a suggested fix.
     """
     return ReadingOptions(
         format=format,
@@ -74,7 +75,7 @@ def read_history(
 
 
 class Conversion(msgspec.Struct, frozen=True):
-    """What was converted: how many events, and what a reader of the history should know."""
+    """The result of `convert_history`: the number of events, and remarks about the input."""
 
     events: int
     remarks: tuple[str, ...]
@@ -89,17 +90,17 @@ def convert_history(
 ) -> Conversion:
     """Read a history and write it in another format.
 
-    It may be longer than the memory: it waits in a temporary file.
+    The history may be larger than memory; it is buffered in a temporary file.
 
     Args:
-        path: what to read; `-` is standard input.
-        target: what to write, see `write_history`.
-        format: the name of the codec that writes.
-        options: how to read.
+        path: The input file, or `-` for standard input.
+        target: The output file; see `write_history`.
+        format: The name of the output format.
+        options: How to read the input.
 
     Raises:
-        UsageError: a file cannot be read or written, or there is no such format.
-        MalformedHistory: it is no history; then nothing is written.
+        UsageError: A file cannot be read or written, or the format is unknown.
+        MalformedHistory: The input is not a valid history. Nothing is written in that case.
     """
     writer = named(format, WRITERS)
     with options.pages(path) as history:
@@ -108,22 +109,22 @@ def convert_history(
 
 
 def write_history(history: History, path: Path | str, *, format: str = "jsonl") -> None:  # noqa: A002  # see read_history
-    """Write a history to a file, all of it or nothing; `-` is standard output.
+    """Write a history to a file atomically, or to standard output if `path` is `-`.
 
-    A name that ends in `.gz` or `.zst` is compressed.
+    A file whose name ends in `.gz` or `.zst` is compressed.
 
     Raises:
-        UsageError: the file cannot be written, or no codec of that name writes.
+        UsageError: The file cannot be written, or `format` is not a writable format.
     """
     write_pieces(named(format, WRITERS).write(history), path)
 
 
 def read_trace(path: Path | str, *, limits: Limits = DEFAULT_LIMITS) -> Trace:
-    """The trace in a file, plain or compressed.
+    """Read a trace from a file, which may be compressed.
 
     Raises:
-        UsageError: the file cannot be read.
-        MalformedHistory: it is no trace; the text names the line and the field.
+        UsageError: The file cannot be read.
+        MalformedHistory: The file is not a valid trace. The message gives the line and the field.
     """
     with open_source(path, limits) as source:
         try:
@@ -133,9 +134,9 @@ def read_trace(path: Path | str, *, limits: Limits = DEFAULT_LIMITS) -> Trace:
 
 
 def write_trace(trace: Trace, path: Path | str) -> None:
-    """Write a trace to a file, all of it or nothing; a name that ends in `.gz` or `.zst` is compressed.
+    """Write a trace to a file atomically. A file whose name ends in `.gz` or `.zst` is compressed.
 
     Raises:
-        UsageError: the file cannot be written.
+        UsageError: The file cannot be written.
     """
     write_pieces(trace_codec.write(trace), path)

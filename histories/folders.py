@@ -1,4 +1,4 @@
-"""The histories in a folder, whatever they are called; and the folders that Jepsen and Maelstrom leave."""
+"""Finding history files in a directory, including the store directories of Jepsen and Maelstrom."""
 
 from __future__ import annotations
 
@@ -16,21 +16,21 @@ from .formats.registry import is_history
 from .sources import DEFAULT_LIMITS, Limits, open_source
 from .values import Map, to_json
 
-# --- `store/<test>/<time>/`, with one history in several forms, and their results
+# --- Jepsen's `store/<test>/<time>/`, which holds one history in several formats, and the test's results
 
 RESULTS: Final = "results.edn"
 _HISTORIES: Final = ("history.edn", "history.json", "history.txt")
-"""The same history, best told first."""
+"""The files that hold the history, in order of preference."""
 _MARKS: Final = frozenset({RESULTS, "jepsen.log", "test.jepsen", "test.fressian"})
 _WORKLOAD: Final = "workload"
 
 
 class JepsenResult(msgspec.Struct, frozen=True):
-    """What Jepsen's own checker said. It is shown beside a verdict, and no verdict rests on it.
+    """The result of Jepsen's own checker. It is shown next to upheld's verdict and never affects it.
 
     Attributes:
-        path: of the results.
-        entry: whose word it is: `workload`, or an empty text where only the test as a whole has one.
+        path: The results file.
+        entry: `workload`, or an empty string if only the whole test has a result.
         valid: `true`, `false` or `unknown`.
     """
 
@@ -40,26 +40,26 @@ class JepsenResult(msgspec.Struct, frozen=True):
 
 
 def stored_history(names: Collection[str]) -> str | None:
-    """Of the files in a folder that Jepsen left, the one to read the history from; None for any other folder."""
+    """Return the history file among the `names` of a Jepsen store directory, or None for any other directory."""
     return None if _MARKS.isdisjoint(names) else next((name for name in _HISTORIES if name in names), None)
 
 
 def jepsen_result(history: Path | str, limits: Limits = DEFAULT_LIMITS) -> JepsenResult | None:
-    """What the results beside this history say about its workload; None where there are none.
+    """Return the workload's result from the `results.edn` next to `history`, or None if there is no such file.
 
     Raises:
-        MalformedHistory: they are no EDN.
+        MalformedHistory: The results are not valid EDN.
     """
     path = Path(history).parent / RESULTS
     if str(history) == "-" or not path.is_file():
         return None
     try:
-        told = next((form for form in _forms(path, limits) if isinstance(form, Map)), Map())
+        results = next((form for form in _forms(path, limits) if isinstance(form, Map)), Map())
     except MalformedHistory as problem:
         raise problem.located(path=str(path)) from problem
-    workload = told.get(_WORKLOAD)
-    entry, said = (_WORKLOAD, workload) if isinstance(workload, Map) and "valid?" in workload else ("", told)
-    valid = said.get("valid?")
+    workload = results.get(_WORKLOAD)
+    entry, result = (_WORKLOAD, workload) if isinstance(workload, Map) and "valid?" in workload else ("", results)
+    valid = result.get("valid?")
     return JepsenResult(str(path), entry, to_json(valid) if isinstance(valid, bool) else "unknown")
 
 
@@ -71,20 +71,20 @@ def _forms(path: Path, limits: Limits) -> Iterator[Any]:
 
 
 def find_histories(directory: Path | str) -> list[Path]:
-    """Every file below this directory that begins like a history, sorted by path; names with a leading dot are skipped.
+    """Return every file under `directory` that starts like a history, sorted by path. Hidden names are skipped.
 
-    Of a folder that Jepsen left, only the history of the whole test counts: the other files tell it again.
+    In a Jepsen store directory only the history of the whole test is returned, because the other files repeat it.
 
     Raises:
-        UsageError: there is no such directory, or no history in it.
+        UsageError: The directory does not exist or contains no history.
     """
     if not Path(directory).is_dir():
         raise UsageError(f"{directory}: no such directory")
     found = sorted(path for path in _files(Path(directory)) if _begins_like_a_history(path))
     if not found:
         raise UsageError(
-            f"{directory}: no history in this directory. Histories are recognised by their content; "
-            "name a file, and --format, if one was overlooked"
+            f"{directory}: no history in this directory. Histories are detected by their content; "
+            "if one was missed, pass its path and --format"
         )
     return found
 
@@ -93,7 +93,7 @@ def _files(directory: Path) -> Iterator[Path]:
     for folder, inner, names in os.walk(directory):
         if stored := stored_history(names):
             inner.clear()
-            names = [stored]  # noqa: PLW2901  # the others are parts and pictures of it
+            names = [stored]  # noqa: PLW2901  # the other files are derived from it
         inner[:] = [name for name in inner if not name.startswith(".")]
         yield from (Path(folder, name) for name in names if not name.startswith("."))
 

@@ -1,6 +1,6 @@
-"""Tables in memory as histories: frames of pandas and Polars, tables of Arrow, dicts of columns, lists of rows.
+"""Reading histories from in-memory tables: pandas and Polars frames, Arrow tables, dicts of columns, lists of rows.
 
-None of these libraries is needed: what has columns that can be made lists is a frame.
+None of these libraries is imported. Any object whose columns can be converted to lists is accepted.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ from .formats.rows import add_table
 from .header import Header
 from .sources import DEFAULT_LIMITS
 
-_HINT: Final = "Give a frame of pandas or Polars, a table of Arrow, a dict of columns or a list of dicts"
+_HINT: Final = "Pass a pandas or Polars DataFrame, an Arrow table, a dict of columns or a list of dicts"
 
 
 def draft_of(table: Any, columns: Mapping[str, str], *, header: Header) -> Draft:
-    """What this table tells; see `History.from_table`."""
+    """Read an in-memory table; see `History.from_table`."""
     draft = Draft(DEFAULT_LIMITS, columns=columns)
     draft.header = header
     add_frame(table, draft)
@@ -31,16 +31,16 @@ def draft_of(table: Any, columns: Mapping[str, str], *, header: Header) -> Draft
 
 
 def add_frame(frame: Any, draft: Draft) -> None:
-    """Add what the rows of a table tell; their numbers, from 1, are the lines.
+    """Add the rows of `frame` to `draft`, using 1-based row numbers as line numbers.
 
     Raises:
-        UsageError: it is no table.
-        MalformedHistory: a column is missing, or a cell is not what it should be and the draft is not lenient.
+        UsageError: `frame` is not a table.
+        MalformedHistory: A column is missing, or a cell is invalid and reading is not lenient.
     """
     if isinstance(frame, Iterable) and not hasattr(frame, "columns") and not isinstance(frame, Mapping | str | bytes):
         rows = list(frame)
         if not all(isinstance(row, Mapping) for row in rows):
-            raise UsageError(f"{type(frame).__name__} is no table. {_HINT}")
+            raise UsageError(f"{type(frame).__name__} is not a table. {_HINT}")
         records = Records(draft)
         for number, row in enumerate(rows, 1):
             records.add(number, {str(name): _cell(cell) for name, cell in row.items()})
@@ -48,35 +48,34 @@ def add_frame(frame: Any, draft: Draft) -> None:
         return
     columns = _columns(frame)
     headings = Headings(list(columns), draft.columns)
-    told = {meaning: _cells(columns[headings.names[place]]) for meaning, place in headings.places.items()}
-    sizes = {len(cells) for cells in told.values()}
+    by_role = {meaning: _cells(columns[headings.names[place]]) for meaning, place in headings.places.items()}
+    sizes = {len(cells) for cells in by_role.values()}
     if len(sizes) > 1:
-        raise UsageError(f"columns of {' and '.join(map(str, sorted(sizes)))} rows are no table")
-    part = RowBatch(columns=told, lines=range(1, max(sizes, default=0) + 1))
+        raise UsageError(f"the columns differ in length: {' and '.join(map(str, sorted(sizes)))} rows")
+    part = RowBatch(columns=by_role, lines=range(1, max(sizes, default=0) + 1))
     add_table(ColumnTable(headings, lambda: iter([part]), is_text=False, dates=draft.dates), draft)
 
 
 def _columns(frame: Any) -> dict[str, Any]:
-    """The columns by name, as whatever the library has for a column."""
+    """Return the columns by name, each in its library's own type."""
     if isinstance(frame, Mapping):
         return {str(name): column for name, column in frame.items()}
     if hasattr(frame, "to_pydict"):
         return {str(name): column for name, column in frame.to_pydict().items()}
     if not hasattr(frame, "columns"):
-        raise UsageError(f"{type(frame).__name__} is no table. {_HINT}")
+        raise UsageError(f"{type(frame).__name__} is not a table. {_HINT}")
     return {str(name): frame[name] for name in frame.columns}
 
 
 def _cells(column: Any) -> list[Any]:
-    """A column as a list of plain values."""
-    make = getattr(column, "to_list", None) or getattr(column, "tolist", None)
-    return [_cell(cell) for cell in (make() if make else column)]
+    convert = getattr(column, "to_list", None) or getattr(column, "tolist", None)
+    return [_cell(cell) for cell in (convert() if convert else column)]
 
 
 def _cell(cell: Any) -> Any:
-    """A cell as a plain value; what libraries have for no value is MISSING.
+    """Convert a cell to a plain value, and any library's null marker to MISSING.
 
-    Whole numbers are fractions there where others of their column are missing: 1.0 is 1.
+    A column with missing values stores integers as floats, so 1.0 is converted to 1.
     """
     if type(cell) in {str, int, bool}:
         return cell
@@ -84,5 +83,5 @@ def _cell(cell: Any) -> Any:
         return int(cell)
     if cell is None or type(cell).__name__ in {"NAType", "NaTType"} or (isinstance(cell, float) and isnan(cell)):
         return MISSING
-    make = getattr(cell, "item", None)  # a number of numpy
-    return make() if callable(make) else cell
+    convert = getattr(cell, "item", None)  # a NumPy scalar
+    return convert() if callable(convert) else cell

@@ -1,4 +1,4 @@
-"""What is said about a history as a whole."""
+"""The header: metadata that applies to a whole history."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ Order: TypeAlias = Literal["lines", "time"]
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
-    """What is said about a history as a whole, once.
+    """Metadata that applies to a whole history.
 
     Attributes:
-        system, variant, workload, seed: where it came from.
-        model: the model that it is meant for.
-        initial: the state of every cell at first; MISSING means absent.
-        order: `lines` (real-time order is the order of lines) or `time` (sort by time, invocations first at ties).
-        clocks: how many clocks the times come from.
-        clock_error_ns: with `time`: how far the clocks may be apart; intervals are widened by it on both sides. None: not
-            known, which only one clock can afford.
-        nil_read: `absent`: an ok read of null observes absence; `unknown`: it observes nothing.
-        note: where it came from and why its verdict is what it is, for people.
+        system, variant, workload, seed: The run that produced the history.
+        model: The model to check it against.
+        initial: The initial value of every key; MISSING means absent.
+        order: The source of real-time order: `lines`, or `time` (sort by time, with invocations first on ties).
+        clocks: The number of clocks that recorded the times.
+        clock_error_ns: With `time` order, the maximum clock skew; each interval is widened by it on both sides. None
+            means unknown, which leaves real-time order unknown unless there is only one clock.
+        nil_read: `absent` if an ok read of null observes absence; `unknown` if it observes nothing.
+        note: Free text, such as the history's origin or the reason for its verdict.
     """
 
     system: str | None = None
@@ -42,9 +42,14 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     extra: Map = NOTHING
 
     @property
-    def tells_real_time(self) -> bool:
-        """Whether real-time order is known; it is not when several clocks of unknown error told the times."""
+    def has_real_time(self) -> bool:
+        """Whether real-time order is known. It is not if the times come from several clocks of unknown skew."""
         return self.order == "lines" or self.clocks == 1 or self.clock_error_ns is not None
+
+    @property
+    def tells_real_time(self) -> bool:
+        """Alias of `has_real_time`."""
+        return self.has_real_time
 
 
 EMPTY_HEADER: Final = Header()

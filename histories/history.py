@@ -1,4 +1,4 @@
-"""The history of a run: events in order, kept in columns, paired into operations when somebody looks."""
+"""`History`: the events of a run, stored in columns and paired into operations on demand."""
 
 from __future__ import annotations
 
@@ -43,20 +43,20 @@ __all__ = (
 )
 
 BACKWARDS: Final = (
-    "times go back; real-time order is the order of lines. If these are the logs of several clients, one after the other, "
-    "let the times say the order (--order time)"
+    "timestamps go backward, but the line order is used as real-time order. If this file joins the logs of several "
+    "clients, pass --order time"
 )
-"""What is said of lines that stand in another order than their times."""
+"""The remark for a history whose line order contradicts its timestamps."""
 
 
 class History(Sequence[Event]):
-    """What clients saw, in order. Immutable; events and operations are made when somebody looks at them.
+    """An immutable sequence of the events that clients observed. Event and operation objects are created on demand.
 
     Attributes:
-        header: what is said about it as a whole.
-        notes: what a reader should know, and what was found on the way (lines left out, times that go back).
-        lines: the line of the file that each event came from, by index; empty where there was no file.
-        path: that file, or None.
+        header: Metadata for the whole history.
+        notes: Remarks from reading the history, such as skipped lines.
+        lines: The source line of each event, by index; empty if the history did not come from a file.
+        path: The source file, or None.
     """
 
     def __init__(
@@ -72,7 +72,7 @@ class History(Sequence[Event]):
 
     @classmethod
     def of_events(cls, events: Iterable[Event], *, header: Header = EMPTY_HEADER, notes: Sequence[str] = ()) -> History:
-        """A history of these events, numbered in the order given."""
+        """Return a history of `events`, numbered in the given order."""
         builder = HistoryBuilder()
         for event in events:
             builder.add_event(event)
@@ -82,31 +82,31 @@ class History(Sequence[Event]):
     def from_table(
         cls, table: Any, columns: Mapping[str, str] | None = None, *, header: Header = EMPTY_HEADER
     ) -> History:
-        """The history in a table: one row an event, or one row an operation with its begin and end.
+        """Return the history in a table. Each row is an event, or an operation with its start and end times.
 
         Args:
-            table: a frame of pandas or Polars, a table of Arrow, a dict of columns, or a list of dicts.
-            columns: the names of columns by what they mean, such as `{"process": "worker"}`; usual names need no entry.
-            header: what is known about the whole.
+            table: A pandas or Polars DataFrame, an Arrow table, a dict of columns, or a list of dicts.
+            columns: Column names by role, such as `{"process": "worker"}`. Common names are detected automatically.
+            header: Metadata for the whole history.
 
         Raises:
-            UsageError: it is no table.
-            MalformedHistory: a column is missing, or a cell is not what it should be; the text names the row as a line.
+            UsageError: `table` is not a table.
+            MalformedHistory: A column is missing or a cell is invalid. The message gives the row as a line number.
         """
-        from .frames import draft_of  # noqa: PLC0415  # only those need the readers who have a table
+        from .frames import draft_of  # noqa: PLC0415  # the readers are slow to import
 
         draft = draft_of(table, columns or {}, header=header)
         return cls.of_draft(draft, draft.header)
 
     @classmethod
     def of_draft(cls, draft: Draft, header: Header, path: str | None = None) -> History:
-        """The history that somebody has read.
+        """Return the history that a format reader has collected in `draft`.
 
         Raises:
-            MalformedHistory: its events cannot be paired.
+            MalformedHistory: The events cannot be paired.
         """
         history = cls(draft.told(), header=header, notes=draft.notes, path=path, lines=draft.lines)
-        history.pairing  # noqa: B018  # it is said here, while the file is known
+        history.pairing  # noqa: B018  # raise pairing errors now, while the file is known
         return history
 
     # --- a sequence of events
@@ -135,14 +135,14 @@ class History(Sequence[Event]):
         return hash(tuple(_told(event) for event in self))
 
     def pages(self) -> Iterator[Page]:
-        """All events, as those take them who write them."""
+        """Yield all events as a single page, the form that format writers take."""
         yield Page(columns=self.columns)
 
     def __repr__(self) -> str:
         return f"History({len(self)} events" + (f", {self.path}" if self.path else "") + ")"
 
     def at_rows(self, rows: Iterable[int]) -> History:
-        """The events at these places of this history, in order; they keep their index."""
+        """Return the events at these positions, in history order. They keep their indices."""
         return self._select(np.sort(np.fromiter(rows, dtype=np.int64)))
 
     def _select(self, chosen: Any) -> History:
@@ -150,47 +150,50 @@ class History(Sequence[Event]):
             self.columns.take(chosen), header=self.header, notes=self.notes, path=self.path, lines=self.lines
         )
 
-    # --- parts of it
+    # --- selecting events
 
     def filter(self, keep: Callable[[Event], bool]) -> History:
-        """The events for which `keep` says yes; they keep their index."""
+        """Return the events for which `keep` is true. They keep their indices."""
         return self._select(np.fromiter((keep(event) for event in self), dtype=np.bool_, count=len(self)))
 
     @cached_property
     def clients(self) -> frozenset[Process]:
-        """Who is a client: every process that invokes something, whatever its name is made of."""
+        """The client processes: all that invoke an operation, whether they have a number or a name."""
         return frozenset(
             process for process, is_one in zip(self.columns.processes, self.columns.clients, strict=True) if is_one
         )
 
     def client(self) -> History:
-        """The events of clients."""
+        """Return the events of clients."""
         return self._select(self._clients)
 
     def nemesis(self) -> History:
-        """The events of everybody else: faults and phases."""
+        """Return the events of non-clients: faults and phases."""
         return self._select(~self._clients)
 
     def of(self, *processes: Process) -> History:
-        """The events of these processes."""
+        """Return the events of `processes`."""
         codes = [code for code, process in enumerate(self.columns.processes) if process in processes]
         return self._select(np.isin(self.columns.process, codes))
 
     def by_key(self) -> tuple[tuple[Value, History], ...]:
-        """Each key with the events of its operations, in the order in which the keys appear.
+        """Return a (key, subhistory) pair for each key, in order of first appearance.
 
-        Pairs and no dict, in which the keys 1 and true would be one. A completion without a key belongs to its
-        invocation's.
+        The result is not a dict, because a dict would merge the keys 1 and true. A completion without a key has the key
+        of
+        its invocation.
         """
         columns, pairing = self.columns, self.pairing
         rows: dict[int, list[int]] = {}
         for begin, end in zip(pairing.invocation.tolist(), pairing.completion.tolist(), strict=True):
-            mine = rows.setdefault(int(columns.key[begin]), [])
-            mine += [begin] if end == ABSENT else [begin, end]
-        return tuple((None if key == ABSENT else columns.values[key], self.at_rows(mine)) for key, mine in rows.items())
+            key_rows = rows.setdefault(int(columns.key[begin]), [])
+            key_rows += [begin] if end == ABSENT else [begin, end]
+        return tuple(
+            (None if key == ABSENT else columns.values[key], self.at_rows(key_rows)) for key, key_rows in rows.items()
+        )
 
     def only(self, operations: Iterable[Operation]) -> History:
-        """The events of these operations alone, in order, with their indices."""
+        """Return the events of `operations`, in history order. They keep their indices."""
         return self._select(np.isin(self.columns.index, _indices(operations)))
 
     @cached_property
@@ -201,50 +204,53 @@ class History(Sequence[Event]):
 
     @cached_property
     def operations(self) -> tuple[Operation, ...]:
-        """The operations of clients, in the order in which they began.
+        """The client operations, in invocation order.
 
         Raises:
-            MalformedHistory: the events cannot be paired; see `pairing`.
+            MalformedHistory: The events cannot be paired; see `pairing`.
         """
         return operations(self.columns, self.pairing)
 
     @cached_property
     def pairing(self) -> Pairing:
-        """The operations of clients as rows of the columns, for those who need no objects.
+        """The client operations as row numbers of the columns, which is cheaper than `operations`.
 
         Raises:
-            MalformedHistory: a completion without an invocation, or with another action or key; two open operations of
-                one process; an ok read that does not say what it read; no time where the header orders by time.
+            MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two
+                open operations; an ok read has no value; or an event has no time although the header orders by time.
         """
         return pair(self.columns, places=self._places, where=self.where)
 
     @cached_property
     def remarks(self) -> tuple[str, ...]:
-        """`notes`, and what pairing found: answers after an info, times that go back."""
+        """`notes`, followed by the remarks from pairing: events after an `info`, and timestamps that go backward."""
         backwards = self.header.order == "lines" and times_go_back(self.columns.time)
         return (*self.notes, *self.pairing.remarks, *((BACKWARDS,) if backwards else ()))
 
     @property
     def _places(self) -> npt.NDArray[np.int64]:
-        """The place of each row in real-time order."""
+        """Each row's position in real-time order."""
         if self.header.order == "lines":
             return self.columns.index
         return real_time_places(self.columns, clock_error_ns=self.header.clock_error_ns or 0, where=self.where)
 
     @cached_property
     def keeps_own_order(self) -> bool:
-        """Whether real-time order has what each process did one after the other; times with an error may lose that."""
+        """Whether real-time order preserves each process's own order. Clock error can break it."""
         return self.header.order == "lines" or keeps_own_order(self.columns, self._places)
 
     def as_timed(self) -> History:
-        """The same, with everything at the very time that its line says, and in order of lines where several have that time.
+        """Return the history ordered by its exact timestamps, ignoring clock error and breaking ties by line.
 
-        It is one of the ways in which it may have been where real-time order is told by times.
+        If the header orders by time, this is one of the orders in which the events may have happened.
         """
         return _AsTimed(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
 
     def pinned(self) -> History:
-        """The same, but its parts keep their places in real time. Else what is left out may decide how equal times are ordered."""
+        """Return the history with its real-time order fixed, so that subhistories inherit it.
+
+        Otherwise, removing events can change how events with equal timestamps are ordered.
+        """
         if self.header.order == "lines":
             return self
         found = _Pinned(self.columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines)
@@ -252,33 +258,36 @@ class History(Sequence[Event]):
         return found
 
     def in_order(self) -> History:
-        """The same events in real-time order, for those to whom the order of lines tells it."""
+        """Return the events sorted into real-time order, for consumers that rely on line order."""
         if self.header.order == "lines":
             return self
-        told = self if self.keeps_own_order else self.as_timed()
-        return self._select(np.argsort(told._places, kind="stable"))  # noqa: SLF001  # a history, too
+        source = self if self.keeps_own_order else self.as_timed()
+        return self._select(np.argsort(source._places, kind="stable"))  # noqa: SLF001  # same class
 
     @property
     def nil_reads(self) -> tuple[Operation, ...]:
-        """The ok reads of null. A verdict that changes without them depends on how null is read, and has to say so."""
+        """The ok reads of null. A verdict that depends on them also depends on `nil_read`, and must say so."""
         return operations(self.columns, self.pairing.take(nil_reads(self.columns, self.pairing)))
 
     def without(self, operations: Iterable[Operation]) -> History:
-        """All events but those of these operations."""
+        """Return all events except those of `operations`."""
         return self._select(~np.isin(self.columns.index, _indices(operations)))
 
     def where(self, index: int) -> dict[str, Any]:
-        """The path and line of an event, as keyword arguments of `MalformedHistory`; its number, too, where others share the line."""
+        """Return the location of event `index` as keyword arguments for `MalformedHistory`.
+
+        The location has the path and the line, and also the event number if other events share the line.
+        """
         if not 0 <= index < len(self.lines):
             return {"path": self.path, "line": index + 1}
         line = self.lines[index]
         is_shared = line in (*self.lines[max(index - 1, 0) : index], *self.lines[index + 1 : index + 2])
         return {"path": self.path, "line": line, "event": index + 1 if is_shared else None}
 
-    # --- for others
+    # --- export
 
     def to_pandas(self) -> Any:
-        """The events as a pandas frame, one row each.
+        """Return the events as a pandas DataFrame with one row per event.
 
         Raises:
             UsageError: pandas is not installed.
@@ -286,7 +295,7 @@ class History(Sequence[Event]):
         return views.to_pandas(self)
 
     def to_arrow(self) -> Any:
-        """The events as an Arrow table; keys, values and other JSON are its text.
+        """Return the events as an Arrow table. Keys, values and other JSON fields are stored as JSON text.
 
         Raises:
             UsageError: pyarrow is not installed.
@@ -298,7 +307,7 @@ class History(Sequence[Event]):
 
 
 class _AsTimed(History):
-    """One whose clocks are taken at their word."""
+    """A history ordered by its exact timestamps, ignoring clock error."""
 
     @property
     def _places(self) -> npt.NDArray[np.int64]:
@@ -306,7 +315,7 @@ class _AsTimed(History):
 
 
 class _Pinned(History):
-    """One that has the places of the whole that it is a part of."""
+    """A history whose real-time positions are inherited from the history it was selected from."""
 
     places: npt.NDArray[np.int64] | None = None
 
@@ -323,7 +332,7 @@ class _Pinned(History):
 
 
 class HistoryBuilder(ColumnsBuilder):
-    """Collects events into a history; what readers and the simulator write into."""
+    """Collects events into a `History`. Used by readers and the simulator."""
 
     def build(
         self,
@@ -333,18 +342,17 @@ class HistoryBuilder(ColumnsBuilder):
         path: str | None = None,
         lines: Sequence[int] = (),
     ) -> History:
-        """The history of all that was added so far."""
+        """Return a history of the events added so far."""
         return History(self.columns(), header=header, notes=notes, path=path, lines=lines)
 
 
 def _indices(operations: Iterable[Operation]) -> npt.NDArray[np.int64]:
-    """The indices of all events of these operations."""
     ends = ((operation.invocation, operation.completion) for operation in operations)
     return np.array([index for pair in ends for index in pair if index is not None], dtype=np.int64)
 
 
 def _told(event: Event) -> Any:
-    """What an event says, apart from its number; compared as JSON, by type."""
+    """Return a key that compares events by all fields except `index`, with JSON equality."""
     value = "MISSING" if isinstance(event.value, Missing) else (identity(event.value),)
     return (
         identity(event.process),

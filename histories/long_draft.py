@@ -1,4 +1,4 @@
-"""The draft of a history that may be longer than the memory: what was read last is held, and the rest waits in a file."""
+"""Reading a history that may not fit in memory: only the latest page is kept, and earlier ones are spilled to disk."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ from .sorting import Batch, Sorter, size_of, take
 from .sources import Limits
 
 PAGE_EVENTS: Final = 1 << 14
-"""After so many events a page ends."""
+"""The number of events after which a page is spilled."""
 
 
 class LongDraft(Draft):
-    """A draft that puts page after page into a file."""
+    """A `PartialHistory` that spills its events to a temporary file, page by page."""
 
     def __init__(self, file: PageFile, limits: Limits, **options: Any) -> None:
         super().__init__(limits, **options)
@@ -48,10 +48,10 @@ class LongDraft(Draft):
         return self._away + super().__len__()
 
     def finish_paged(self, header: Header, path: str | None = None) -> History | LongHistory:
-        """The same, page by page where it is long.
+        """Return the finished history: a `StreamedHistory` if any page was spilled, and otherwise a `History`.
 
         Raises:
-            MalformedHistory: its events cannot be paired.
+            MalformedHistory: The events cannot be paired.
         """
         if len(self._file):
             self._put_away()
@@ -61,7 +61,6 @@ class LongDraft(Draft):
         return History.of_draft(self, header, path)
 
     def _have_own_index(self) -> bool:
-        """Whether no two events have the same index."""
         sorter, last = Sorter(("index",), self.shelf()), np.array([], dtype=np.int64)
         for _, _, indices in self._file:
             sorter.add({"index": indices})
@@ -73,7 +72,7 @@ class LongDraft(Draft):
         return True
 
     def _sort(self) -> None:
-        """Put the events into the order of their indices."""
+        """Sort the events by their `index` field."""
         self.notes.append(INDEXED)
         sorter = Sorter(("index",), self.shelf())
         for page, lines, indices in self._file:
@@ -83,7 +82,7 @@ class LongDraft(Draft):
         self._take(sorter)
 
     def _take(self, batches: Iterable[Batch]) -> None:
-        """Put the events of these batches into the file, each with its line and its index."""
+        """Spill the events of `batches`, with their lines and indices."""
         for batch in batches:
             for begin in range(0, size_of(batch), PAGE_EVENTS):
                 part = take(batch, slice(begin, begin + PAGE_EVENTS))
@@ -101,7 +100,7 @@ class LongDraft(Draft):
         return LongHistory(self._pages, size=len(self), header=header, notes=self.notes, where=where, in_order=in_order)
 
     def _where(self, path: str | None, index: int) -> dict[str, Any]:
-        """The path and line of an event, as a history tells them; its number, too, where others share the line."""
+        """Return the location of an event, as `History.where` does."""
         near = {}
         for page, lines, _ in self._file:
             places = range(max(index - 1, page.first), min(index + 2, page.first + len(page)))
@@ -109,8 +108,11 @@ class LongDraft(Draft):
         is_shared = near[index] in (near.get(index - 1), near.get(index + 1))
         return {"path": path, "line": near[index], "event": index + 1 if is_shared else None}
 
-    def _in_real_time(self, header: Header, path: str | None, is_late: bool) -> Paged:  # noqa: FBT001  # told by a history
-        """The history in real-time order; as a whole where somebody answered late, since what had been asked is far away."""
+    def _in_real_time(self, header: Header, path: str | None, is_late: bool) -> Paged:  # noqa: FBT001  # a positional callback
+        """Return the history in real-time order.
+
+        A completion after an `info` may be arbitrarily far from its invocation, so that case loads the whole history.
+        """
         if not is_late:
             with suppress(MalformedHistory):
                 return self._by_time(header)
@@ -123,27 +125,25 @@ class LongDraft(Draft):
             pages = self._ordered(events.as_timed())
         found = LongHistory(pages, size=len(self), header=header, notes=())
         if found.is_late:
-            raise MalformedHistory("somebody answers before being asked, as times tell it")
+            raise MalformedHistory("the timestamps put a completion before its invocation")
         return found
 
     def _ordered(self, batches: Iterable[Batch]) -> Callable[[], Iterator[Page]]:
-        """The pages of the same events in the order of these batches."""
+        """Spill `batches` to a new file and return a function that iterates over its pages."""
         draft = LongDraft(self._file.another(), self.limits)
-        draft._take(batches)  # a draft, too
+        draft._take(batches)  # same class
         return draft._pages
 
     def told(self) -> Columns:
-        """All events that were read, which are held again."""
+        """Load all events back into memory and return them."""
         self._take_back()
         return super().told()
 
     def so_far(self) -> Iterator[Columns]:
-        """All that was read so far, in the order of lines, part by part."""
         yield from (page.own for page, _, _ in self._file)
         yield self._builder.columns().take(slice(self._before, None))
 
     def shelf(self) -> PageBuffer:
-        """Where pages may wait until all of the file is read."""
         return self._file.another()
 
     def _grown(self) -> None:
@@ -151,7 +151,7 @@ class LongDraft(Draft):
             self._put_away()
 
     def _put_away(self) -> None:
-        """End the page; the next one begins with what was asked and not answered."""
+        """Spill the current page, and start the next one with the invocations that are still open."""
         columns = self._builder.columns()
         lines, indices = np.array(self._lines, dtype=np.int64), np.array(self._indices, dtype=np.int64)
         self._file.put((Page(columns=columns, before=self._before, first=self._away), lines, indices))
@@ -169,7 +169,6 @@ class LongDraft(Draft):
         self._builder, self._lines, self._indices = ColumnsBuilder(), array("q"), array("q")
 
     def _take_back(self) -> None:
-        """Hold all events again."""
         if not len(self._file):
             return
         self._put_away()
@@ -181,7 +180,7 @@ class LongDraft(Draft):
         self._begin_file()
 
     def _pages(self) -> Iterator[Page]:
-        """The pages, which know of all others who is a client, and what is a key."""
+        """Yield the pages, with client flags, times and keys adjusted for what the whole history revealed."""
         for page, _, _ in self._file:
             clients = np.array([process in self._clients for process in page.columns.processes], dtype=np.bool_)
             columns = self._counted(msgspec.structs.replace(page.columns, clients=clients))
@@ -189,7 +188,7 @@ class LongDraft(Draft):
 
 
 def _unanswered(columns: Columns) -> list[int]:
-    """The rows in which processes asked something, and did nothing after."""
+    """Return the rows of invocations that are the last event of their process."""
     last = np.full(len(columns.processes), -1)
-    last[columns.process] = np.arange(len(columns.process))  # the last one written stays
+    last[columns.process] = np.arange(len(columns.process))  # the last assignment wins
     return sorted(row for row in last.tolist() if columns.kind[row] == CODES[Kind.INVOKE])

@@ -1,4 +1,4 @@
-"""A history that is too long to be held, and only written."""
+"""A history that is too large for memory and can only be streamed to a writer."""
 
 from __future__ import annotations
 
@@ -18,18 +18,19 @@ from .turns import Turns, Where, must_match
 
 
 class LongHistory:
-    """What writers need of a history, page by page, in the order of its lines.
+    """A history that is available page by page, in line order. It implements `Paged`.
 
     Args:
-        pages: gives all of them, as often as it is called.
-        size: how many events there are.
-        header: what is said about it as a whole.
-        notes: what was found on the way.
-        where: the path and line of the event at this place.
-        in_order: gives the same in real-time order, if it may be another; it is told whether somebody answered after an info.
+        pages: Returns a new iterator over all pages on each call.
+        size: The number of events.
+        header: Metadata for the whole history.
+        notes: Remarks from reading.
+        where: Returns the location of the event at a position.
+        in_order: Returns the history in real-time order, if that may differ. Its argument says whether any process
+            completed an operation after an `info`.
 
     Raises:
-        MalformedHistory: its events cannot be paired, or have no time where times tell the order.
+        MalformedHistory: The events cannot be paired, or lack times although the header orders by time.
     """
 
     def __init__(
@@ -58,7 +59,7 @@ class LongHistory:
         self.remarks = (*notes, *self._turns.remarks, *((BACKWARDS,) if goes_back and header.order == "lines" else ()))
 
     def _look_at(self, page: Page) -> None:
-        """Pair the events of a page. Of what is wrong, what makes all else doubtful is said first, wherever it is."""
+        """Pair the events of `page`. Errors are ranked so that the most fundamental is reported, on whichever page it is."""
         if self.header.order == "time":
             with self._noting(0):
                 must_have_times(page.own, self._turns.where)
@@ -70,7 +71,7 @@ class LongHistory:
 
     @contextmanager
     def _noting(self, rank: int) -> Iterator[None]:
-        """Keep the first thing that is wrong of this rank."""
+        """Catch a `MalformedHistory`, and store it if it is the first of its rank."""
         try:
             yield
         except MalformedHistory as problem:
@@ -81,11 +82,11 @@ class LongHistory:
 
     @property
     def is_late(self) -> bool:
-        """Whether somebody answered after an info."""
+        """Whether any process completed an operation after an `info`."""
         return bool(self._turns.late)
 
     def in_order(self) -> Paged:
-        """The same in real-time order."""
+        """Return the history in real-time order."""
         if self._in_order is None or not (self.is_late or self.header.order == "time"):
             return self
         return self._in_order(self.is_late)

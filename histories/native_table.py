@@ -1,4 +1,4 @@
-"""A table of values that the native core adds to, too: it keeps them as JSON, and objects are made of those that are needed."""
+"""A value table shared with the Rust core, which stores values as JSON text. Objects are decoded on demand."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ from .values import Map, Value, to_json
 
 Scalar: TypeAlias = int | str | bool | None
 PlainValue: TypeAlias = Scalar | tuple[Scalar | tuple[Scalar | tuple[Scalar, ...], ...], ...]
-"""As deep as a transaction that reads lists."""
+"""A value nested no deeper than a transaction that reads lists."""
 
 PLAIN_VALUES: Final[msgspec.json.Decoder[list[Any]]] = msgspec.json.Decoder(list[PlainValue | dict[str, Scalar]])
 
 
 class NativeTable:
-    """Goes on where a `Table` is, and gives the codes that it would give.
+    """Continues a `Table` in the Rust core, and assigns the same codes that the `Table` would.
 
     Attributes:
-        texts: all values, in the native core.
-        given: by their codes, those that Python met first; they need not be plain.
+        texts: All values, stored in the Rust core.
+        given: The values that Python added first, by code. They need not be a `PlainValue`.
     """
 
     def __init__(self, table: Table) -> None:
@@ -35,29 +35,29 @@ class NativeTable:
         self.texts = native.core.Texts()
         self.given: dict[int, Value] = {}
         self._names: dict[frozenset[str], tuple[str, ...]] = {}
-        self._own, self._codes = table, array("i", [ABSENT])  # the code here of each code there, from ABSENT on
+        self._own, self._codes = table, array("i", [ABSENT])  # maps each code of `table`, from ABSENT up, to ours
         self._share()
 
     def code(self, value: Any) -> int:
-        """The code of this value, a new one if it was never seen."""
+        """Return the code of `value`, assigning one if it is new."""
         place = self._own.code(value) + 1
         if place == len(self._codes):
             self._share()
         return self._codes[place]
 
     def codes(self, values: Sequence[Any]) -> npt.NDArray[np.int32]:
-        """The codes of many."""
+        """Return the codes of `values`, assigning codes to new ones."""
         places = self._own.codes(values) + 1
         self._share()
         return np.frombuffer(self._codes, dtype=np.int32)[places]
 
     @property
     def values(self) -> list[Any]:
-        """All of them."""
+        """All values, decoded."""
         return self.take(np.arange(len(self.texts)))
 
     def take(self, codes: npt.NDArray[np.int64]) -> list[Any]:
-        """The values of these codes."""
+        """Return the decoded values of `codes`."""
         is_given = np.zeros(len(self.texts), dtype=np.bool_)
         is_given[[*self.given]] = True
         text = self.texts.array(np.where(is_given[codes], ABSENT, codes))
@@ -70,7 +70,7 @@ class NativeTable:
         return values
 
     def _spelled(self, value: Any) -> Any:
-        """So that equal values are equal texts: a map has its names in the order of the first one with these names."""
+        """Normalize `value` so that equal values have equal JSON: a map uses the key order of the first map with its keys."""
         if type(value) is not Map:
             return normalize("NFC", value) if isinstance(self._own, Words) else value
         if (names := frozenset(value)) not in self._names:

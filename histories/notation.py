@@ -1,4 +1,4 @@
-"""A history as short text that people write and read (`words`): tests, golden files and reports use it."""
+"""The short text notation for histories, used in tests, golden files and reports. `event_notation` has the syntax."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from .words import parse_event, render_event
 
 
 def parse(text: str, *, header: Header = EMPTY_HEADER) -> History:
-    """The history that this text tells.
+    """Parse a history written in the short notation, with one event per line, such as `0 invoke write 7`.
 
     Raises:
-        MalformedHistory: a line tells no event; it names the line.
+        MalformedHistory: A line is not a valid event. The message gives the line number.
     """
     events = []
     for number, line in enumerate(text.split("\n"), start=1):
@@ -26,5 +26,5 @@ def parse(text: str, *, header: Header = EMPTY_HEADER) -> History:
 
 
 def render(history: History) -> str:
-    """The text that tells this history, one event a line; its header, notes and indices are not told."""
+    """Return `history` in the short notation, with one event per line. The header, notes and indices are omitted."""
     return "".join(f"{render_event(event)}\n" for event in history)

@@ -1,4 +1,4 @@
-"""An operation while its body runs: what the body, its attempts and its exceptions make of it."""
+"""The operation that a `Recorder.operation` block is recording, and the rules that determine its outcome."""
 
 from __future__ import annotations
 
@@ -13,12 +13,13 @@ from .values import Value, freeze
 
 
 class OpenOperation:
-    """An operation while it is performed.
+    """An operation in progress, as yielded by `Recorder.operation`.
 
     Attributes:
-        result: what it answered; assign it. None is an answer (`null`), MISSING is none.
-        node: who was asked; assign who answered.
-        indeterminate: whether an attempt may have taken effect, or may yet: then it can no longer fail.
+        result: Assign the operation's result to this. None is recorded as `null`; MISSING means no result.
+        node: The node that received the request. Assign the node that responded, if it differs.
+        indeterminate: Whether an earlier attempt may have taken effect, or still may. If so, the outcome cannot be
+            `fail`.
     """
 
     def __init__(
@@ -40,7 +41,7 @@ class OpenOperation:
 
     @contextmanager
     def attempt(self) -> Iterator[None]:
-        """One of several tries. One that raises an exception which is not definite makes the operation indeterminate."""
+        """Wrap one attempt of a retried operation. An exception that is not definite makes the operation indeterminate."""
         try:
             yield
         except BaseException as error:
@@ -48,22 +49,22 @@ class OpenOperation:
             raise
 
     def fail(self, why: str | None = None) -> None:
-        """It certainly took no effect; for those whose client answers instead of raising."""
+        """Mark the operation as having had no effect. Use this if the client returns errors instead of raising them."""
         self._ended = Kind.FAIL, why
 
     def info(self, why: str | None = None) -> None:
-        """Nobody knows whether it took effect."""
+        """Mark the operation as indeterminate: it may or may not have taken effect."""
         self._ended = Kind.INFO, why
 
     def failure(self, error: BaseException) -> Kind:
-        """What an exception that ends it makes of it. Uncertainty is sticky."""
+        """Return the outcome if the operation ends with `error`. An indeterminate operation stays indeterminate."""
         return Kind.FAIL if isinstance(error, self._definite) and not self.indeterminate else Kind.INFO
 
     def ending(self) -> tuple[Kind, Value | Missing, Value]:
-        """What a body that has ended makes of it: the kind, the result and the error.
+        """Return the kind, result and error of the completion, after the block has exited normally.
 
         Raises:
-            UsageError: it is an ok read without a result, or the result is no JSON value.
+            UsageError: An ok read has no result, or the result is not a JSON value.
         """
         kind, why = self._ended
         if kind is Kind.FAIL and self.indeterminate:
@@ -71,21 +72,21 @@ class OpenOperation:
         if kind is not Kind.OK:
             return kind, MISSING, why
         if self.action in READS and isinstance(self.result, Missing):
-            raise UsageError(f"this {self.action} does not say what it saw; assign operation.result (None: nothing)")
+            raise UsageError(f"this {self.action} has no result; assign operation.result (None if it found nothing)")
         return kind, told(self.result), None
 
 
 def describe(error: BaseException) -> str:
-    """An exception in one line of Unicode text that is not too long for a history."""
+    """Format an exception as one line of valid Unicode, with at most 500 characters."""
     text = " ".join(f"{type(error).__name__}: {error}".split()).rstrip(": ")
     return text[:500].encode(errors="replace").decode()
 
 
 def told(value: Any) -> Any:
-    """A value as it is recorded.
+    """Freeze `value` for recording. MISSING is returned unchanged.
 
     Raises:
-        UsageError: it is no JSON value.
+        UsageError: It is not a JSON value.
     """
     if isinstance(value, Missing):
         return value

@@ -1,4 +1,4 @@
-"""Histories as they are written: page by page, so that one which is longer than the memory can be written, too."""
+"""Pages of events, and buffers for them, so that histories larger than memory can be converted."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from .header import Header
 
 
 class Page(msgspec.Struct, frozen=True, kw_only=True):
-    """Some events that follow one another.
+    """A run of consecutive events.
 
     Attributes:
-        columns: the events, numbered from 0 on each page, behind what was asked on pages before it and not answered there.
-        before: how many those are.
-        first: the place of its first own event in the history.
+        columns: The invocations still open from earlier pages, then the page's own events, all numbered from 0.
+        before: The number of invocations carried over from earlier pages.
+        first: The position in the history of the page's first own event.
     """
 
     columns: Columns
@@ -35,53 +35,53 @@ class Page(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def own(self) -> Columns:
-        """Its own events alone."""
+        """The page's own events, without the carried-over invocations."""
         return self.columns.take(slice(self.before, None)) if self.before else self.columns
 
 
 class Paged(Protocol):
-    """What a history is to those who write it."""
+    """The interface of a history that format writers use."""
 
     @property
     def header(self) -> Header:
-        """What is said about it as a whole."""
+        """Metadata for the whole history."""
         ...
 
     @property
     def remarks(self) -> tuple[str, ...]:
-        """What a reader should know."""
+        """Remarks from reading and pairing the events."""
         ...
 
     def __len__(self) -> int:
-        """How many events it has."""
+        """Return the number of events."""
         ...
 
     def pages(self) -> Iterator[Page]:
-        """All events, in their order."""
+        """Yield all events in order, page by page."""
         ...
 
     def in_order(self) -> Paged:
-        """The same in real-time order."""
+        """Return the history in real-time order."""
         ...
 
 
 class PageBuffer(Protocol):
-    """Where pages wait, whatever they hold, until all is known that they need."""
+    """An append-only sequence of pages of any type, held in memory or on disk."""
 
     def put(self, page: Any, /) -> None:
-        """Keep another page."""
+        """Append a page."""
         ...
 
     def clear(self) -> None:
-        """Forget all pages."""
+        """Remove all pages."""
         ...
 
     def __len__(self) -> int:
-        """How many there are."""
+        """Return the number of pages."""
         ...
 
     def __getitem__(self, place: int, /) -> Any:
-        """One of them, in the order in which they came."""
+        """Return the page at position `place`."""
         ...
 
     def __iter__(self) -> Iterator[Any]: ...
@@ -89,22 +89,21 @@ class PageBuffer(Protocol):
 
 
 class PageList(list[Any]):
-    """Pages that are held."""
+    """A `PageBuffer` in memory."""
 
     def put(self, page: Any) -> None:
-        """Keep another page."""
         self.append(page)
 
 
 class PageFile:
-    """Pages that wait in a temporary file, which has no name, and ends with this context."""
+    """A `PageBuffer` in an anonymous temporary file, which is deleted when the context exits."""
 
     def __init__(self) -> None:
         self._context = ExitStack()
         self._places: list[int] = []
 
     def another(self) -> PageFile:
-        """A file of its own for other pages, which ends with the same context."""
+        """Return a new `PageFile` that is closed together with this one."""
         return self._context.enter_context(PageFile())
 
     def __enter__(self) -> Self:
@@ -121,10 +120,10 @@ class PageFile:
         return self._context.enter_context(tempfile.TemporaryFile())
 
     def put(self, page: Any) -> None:
-        """Keep another page.
+        """Append a page.
 
         Raises:
-            UsageError: there is no room for it.
+            UsageError: The temporary file cannot be written.
         """
         try:
             self._places.append(self._file.seek(0, os.SEEK_END))
@@ -132,13 +131,13 @@ class PageFile:
             self._file.flush()
         except OSError as error:
             raise UsageError(
-                f"{tempfile.gettempdir()}: cannot be written: {error.strerror or error}. A long history waits there until "
-                "all of it is read; TMPDIR names another folder"
+                f"{tempfile.gettempdir()}: cannot be written: {error.strerror or error}. A long history is buffered "
+                "there while it is read; set TMPDIR to use another directory"
             ) from error
 
     def __getitem__(self, place: int) -> Any:
         self._file.seek(self._places[place])
-        return pickle.load(self._file)  # noqa: S301  # our own
+        return pickle.load(self._file)  # noqa: S301  # written by `put`
 
     def __iter__(self) -> Iterator[Any]:
         return map(self.__getitem__, range(len(self)))
@@ -147,7 +146,7 @@ class PageFile:
         return map(self.__getitem__, reversed(range(len(self))))
 
     def clear(self) -> None:
-        """Forget all pages, and give their room back."""
+        """Remove all pages and free their disk space."""
         if self._places:
             self._places.clear()
             self._file.truncate(0)

@@ -1,4 +1,4 @@
-"""The operations of a history, and which came first: worked out on columns, once."""
+"""The operations of a history and their real-time order, computed on columns."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ _INVOKE, _OK, _FAIL, _INFO = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kin
 
 
 class Pairing(msgspec.Struct, frozen=True, kw_only=True):
-    """The operations of clients as rows of columns, in the order in which they began.
+    """The client operations as row numbers of `Columns`, in invocation order.
 
     Attributes:
-        invocation: the row of each invocation.
-        completion: the row of its completion, -1 where there is none.
-        began: its place in real-time order.
-        ended: the place of its completion; -1 while pending, since it may take effect at any later time.
-        remarks: what a reader should know: answers after an info, times that go back.
+        invocation: The row of each invocation.
+        completion: The row of each completion, or -1 if there is none.
+        began: The invocation's position in real-time order.
+        ended: The completion's position in real-time order; -1 if pending, since it may take effect at any later time.
+        remarks: Remarks for the user, such as events that follow an `info`.
     """
 
     invocation: Rows
@@ -34,31 +34,31 @@ class Pairing(msgspec.Struct, frozen=True, kw_only=True):
         return len(self.invocation)
 
     def take(self, chosen: npt.NDArray[np.bool_] | Rows) -> Pairing:
-        """The chosen operations alone: a mask, or their places."""
+        """Return the operations selected by a mask or an index array."""
         names = ("invocation", "completion", "began", "ended")
         return msgspec.structs.replace(self, **{name: getattr(self, name)[chosen] for name in names})
 
 
 def pair(columns: Columns, *, places: Rows, where: Where) -> Pairing:
-    """Pair the events of each process in the order of its lines; `places` says where each row stands in real time.
+    """Pair each process's events in line order. `places` gives each row's position in real-time order.
 
     Raises:
-        MalformedHistory: a completion without an invocation, or with another action or key; two open operations of one
-            process; an ok read that does not say what it read.
+        MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two open
+            operations; or an ok read has no value.
     """
-    turns = Turns(where)
-    invocation, completion = turns.pair(columns)
+    matcher = Turns(where)
+    invocation, completion = matcher.pair(columns)
     began = places[invocation]
     if np.any(began[1:] < began[:-1]):
         order = np.argsort(began, kind="stable")
         invocation, completion, began = invocation[order], completion[order], began[order]
     ended = places[completion]
     ended[(completion == ABSENT) | (columns.kind[completion] == _INFO)] = ABSENT
-    return Pairing(invocation=invocation, completion=completion, began=began, ended=ended, remarks=turns.remarks)
+    return Pairing(invocation=invocation, completion=completion, began=began, ended=ended, remarks=matcher.remarks)
 
 
 def nil_reads(columns: Columns, pairing: Pairing) -> npt.NDArray[np.bool_]:
-    """Which operations are ok reads of null."""
+    """Return a mask of the operations that are ok reads of null."""
     null = [code for code, value in enumerate(columns.values) if value is None]
     ends = pairing.completion
     found: npt.NDArray[np.bool_] = (ends != ABSENT) & is_ok_read(columns, ends) & np.isin(columns.value[ends], null)
@@ -66,7 +66,7 @@ def nil_reads(columns: Columns, pairing: Pairing) -> npt.NDArray[np.bool_]:
 
 
 def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
-    """The operations as objects, in the order in which they began. A million take two or three seconds."""
+    """Return the operations as objects, in invocation order. A million operations take two or three seconds."""
     begins, has_end = pairing.invocation, pairing.completion != ABSENT
     ends = np.where(has_end, pairing.completion, begins)
     kind = np.where(has_end, columns.kind[ends], _INFO)
@@ -102,19 +102,19 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
             began=began,
             ended=None if ended == ABSENT else ended,
             session=columns.processes[process] if session == ABSENT else columns.sessions[session],
-            node=(None if answering == ABSENT else nodes[answering]) or (None if asked == ABSENT else nodes[asked]),
+            node=(None if responder == ABSENT else nodes[responder]) or (None if receiver == ABSENT else nodes[receiver]),
             invoked_ns=None if invoked == NO_TIME else invoked,
             completed_ns=None if completed == NO_TIME else completed,
             error=columns.errors.get(completion),
         )
         for (
-            process, action, key, argument, result, outcome, invocation, completion, began, ended, session, asked,
-            answering, invoked, completed,
+            process, action, key, argument, result, outcome, invocation, completion, began, ended, session, receiver,
+            responder, invoked, completed,
         ) in rows
     )  # fmt: skip
 
 
 def times_go_back(times: Rows) -> bool:
-    """Whether an event has an earlier time than one in a line before it."""
+    """Return whether any timestamp is smaller than one on an earlier line."""
     known = times if np.all(is_known := times != NO_TIME) else times[is_known]
     return bool(np.any(known[1:] < known[:-1]))

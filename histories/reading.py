@@ -1,4 +1,4 @@
-"""How a file becomes a history, as somebody wants it read."""
+"""`ReadingOptions`, and the steps that turn a file into a history: open it, detect its format, parse it."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ H = TypeVar("H")
 
 
 class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
-    """How a file is to be read; `read_history` says what each of these means."""
+    """Options for reading a history. `read_history` documents each one."""
 
     format: str | None = None
     lenient: bool = False
@@ -44,11 +44,11 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     limits: Limits = DEFAULT_LIMITS
 
     def read(self, path: Path | str | Any) -> History:
-        """The history in this file or frame; see `read_history`."""
+        """Read the history in a file or data frame; see `read_history`."""
         return self._read_into(self._prepared(Draft(self.limits)), path, History.of_draft)
 
     def read_stream(self, stream: BinaryIO, name: str) -> History:
-        """The same for a file that is open, and has this name in messages."""
+        """Read the history in an open binary file. `name` is used in error messages."""
         if self.encoding is not None:
             must_be_known(self.encoding)
         source = Source(stream, name, self.limits, is_history, self.encoding)
@@ -56,7 +56,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     @contextmanager
     def pages(self, path: Path | str | Any) -> Iterator[Paged]:
-        """The same for those who only write it; it may be longer than the memory."""
+        """Open a history for streaming to a writer. It may be larger than memory."""
         with PageFile() as file:
             yield self._read_into(self._prepared(LongDraft(file, self.limits)), path, LongDraft.finish_paged)
 
@@ -81,31 +81,33 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             codec = recognise(source, draft, CODECS if self.format is None else [named(self.format, CODECS)])
             codec.read(source, draft)
             if source.passed_over:
-                draft.notes.append(f"passed over {source.passed_over} lines of the log that are no events")
+                draft.notes.append(f"ignored {source.passed_over} log lines that are not events")
             if source.taken_for:
-                draft.notes.append(f"not in UTF-8, and taken for {source.taken_for}; --encoding names another")
+                draft.notes.append(
+                    f"the file is not UTF-8 and was read as {source.taken_for}; pass --encoding to override"
+                )
             return finish(draft, self._header(draft), source.path)
         except MalformedHistory as problem:
             raise problem.located(path=source.path) from problem
 
     def _header(self, draft: Draft) -> Header:
-        """What is said about the whole; what the options say counts for more than the file."""
+        """Return the file's header, overridden by these options."""
         if not len(draft) and draft.header == EMPTY_HEADER:
             raise empty()
         header = msgspec.structs.replace(draft.header, **self._said())
         if self.order == "time" and header.clock_error_ns is None:
             draft.notes.append(
-                "times are compared as if one clock had told them; if there were several, say how far they may be apart "
+                "timestamps are assumed to come from one clock; if there were several, pass their maximum skew "
                 "(--clock-error 5ms)"
             )
         return header
 
     def _said(self) -> dict[str, Any]:
-        said: dict[str, Any] = {} if isinstance(self.initial, Missing) else {"initial": self.initial}
-        said |= {"nil_read": self.nil_read} if self.nil_read != "absent" else {}
-        said |= {"order": self.order} if self.order is not None else {}
-        said |= {"clock_error_ns": self.clock_error_ns} if self.clock_error_ns is not None else {}
-        return said
+        overrides: dict[str, Any] = {} if isinstance(self.initial, Missing) else {"initial": self.initial}
+        overrides |= {"nil_read": self.nil_read} if self.nil_read != "absent" else {}
+        overrides |= {"order": self.order} if self.order is not None else {}
+        overrides |= {"clock_error_ns": self.clock_error_ns} if self.clock_error_ns is not None else {}
+        return overrides
 
 
 DEFAULT_OPTIONS: Final = ReadingOptions()

@@ -1,4 +1,4 @@
-"""Real-time order where times tell it: what may have been at once overlaps, and a session does one thing after the other."""
+"""Real-time order from timestamps: operations that may have been concurrent overlap, and sessions stay sequential."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _INVOKE, _OK, _FAIL = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.FAIL)
 
 
 class EventTimes(msgspec.Struct, frozen=True, kw_only=True):
-    """What tells the order of events: their number, time and kind, whether it is one of a client, and the number of its session."""
+    """The columns that determine real-time order. `session` holds the numbers computed by `session_numbers`."""
 
     index: Rows
     time: Rows
@@ -27,7 +27,6 @@ class EventTimes(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def moments(columns: Columns) -> EventTimes:
-    """Those of these events."""
     return EventTimes(
         index=columns.index,
         time=columns.time,
@@ -38,108 +37,108 @@ def moments(columns: Columns) -> EventTimes:
 
 
 def real_time_places(columns: Columns, *, clock_error_ns: int, where: Where) -> Rows:
-    """The place of each row when real-time order is that of the times.
+    """Return each row's position in the real-time order given by the timestamps.
 
-    Intervals are widened by the error of the clocks, and what may have been at once overlaps. But a session does one thing
-    after the other, so where one of its intervals ends as the next begins, the end comes first. Where several sessions do so
-    at once, that holds for one of them: no order of places says that each of them does, and that neither was before the
-    other (see `keeps_own_order`).
+    Intervals are widened by the clock error, and intervals that touch are concurrent. A session is sequential, though,
+    so if one
+    of its operations completes when the next is invoked, the completion comes first. If several sessions do this at the
+    same
+    time, only one of them can be ordered that way: no total order keeps each of them sequential and also all of them
+    concurrent (see `keeps_own_order`).
 
     Raises:
-        MalformedHistory: an event of a client has no time.
+        MalformedHistory: A client event has no time.
     """
     must_have_times(columns, where)
     return places_by_time(moments(columns), clock_error_ns)
 
 
 def places_by_time(events: EventTimes, clock_error_ns: int) -> Rows:
-    """The same for events of which those of clients have times."""
+    """Return each event's position in real-time order. All client events must have a time."""
     is_later = events.kind != _INVOKE
     return _in_turn(events, ranks(events.index, is_later, widened(events.time, is_later, clock_error_ns)))
 
 
 def widened(times: Rows, is_later: npt.NDArray[np.bool_], clock_error_ns: int) -> Rows:
-    """The earliest times at which something can have begun, and the latest at which it can have ended."""
+    """Return the earliest possible time of each invocation and the latest possible time of each other event."""
     return np.where(is_later, times + clock_error_ns, times - clock_error_ns)
 
 
 def must_have_times(columns: Columns, where: Where) -> None:
-    """Refuse an event of a client that has no time.
-
-    Raises:
-        MalformedHistory: there is one.
-    """
+    """Raise `MalformedHistory` if a client event has no time."""
     without = np.flatnonzero((columns.time == NO_TIME) & columns.is_client())
     if len(without):
         raise MalformedHistory(
-            "the header orders by time, and this event has none",
+            "the event has no time, but the history is ordered by time",
             field="time",
-            hint='Give every event of a client its time, or order by lines ("order":"lines")',
+            hint='Add a time to every client event, or order by line ("order":"lines")',
             **where(int(columns.index[without[0]])),
         )
 
 
 def ranks(*keys: npt.NDArray[Any]) -> Rows:
-    """The place of each row when they are sorted by these, the last one first."""
+    """Return each row's rank when sorted by `keys`. The last key is the primary one, as in `np.lexsort`."""
     places = np.empty(len(keys[0]), dtype=np.int64)
     places[np.lexsort(keys)] = np.arange(len(places))
     return places
 
 
 def _in_turn(events: EventTimes, places: Rows) -> Rows:
-    """The same order, but that a session goes on where nothing else is between.
+    """Adjust `places` so that a session's completion precedes its next invocation if no other event forces otherwise.
 
-    In order of places, beginnings and ends take turns. Among the beginnings and the ends that follow them nothing has ended
-    before anything else began, and that stays so when the ends and beginnings of one session stand in the middle.
+    The order consists of rounds: a run of invocations followed by a run of completions. All operations in a round are
+    concurrent, and they stay so when one session's completions and invocations are moved to the middle of the round.
     """
     ends = is_end(events.kind)
     in_order = ends[np.argsort(places)]
-    turn = np.cumsum(np.append(0, in_order[:-1] & ~in_order[1:])[: len(places)])[places]
+    round_of = np.cumsum(np.append(0, in_order[:-1] & ~in_order[1:])[: len(places)])[places]
     end, begin = goes_on(events)
-    touches = (places[begin] < places[end]) & (turn[begin] == turn[end])
+    touches = (places[begin] < places[end]) & (round_of[begin] == round_of[end])
     end, begin = end[touches], begin[touches]
     if not len(end):
         return places
     session = events.session
-    turns, first = np.unique(turn[end], return_index=True)
-    its, at = session[end[first]], np.searchsorted(turns, turn[end])
-    mine = session[end] == its[at]
-    told = ranks(events.index, events.time)
-    since, until = told[end[first]], told[begin[first]]  # of the one session in each turn
-    np.minimum.at(since, at[mine], told[end[mine]])
-    np.maximum.at(until, at[mine], told[begin[mine]])
-    at = np.minimum(np.searchsorted(turns, turn), len(turns) - 1)
-    between = (turns[at] == turn) & (its[at] == session)
-    between &= np.where(ends, told < until[at], told > since[at])
+    rounds, first = np.unique(round_of[end], return_index=True)
+    chosen, at = session[end[first]], np.searchsorted(rounds, round_of[end])
+    is_chosen = session[end] == chosen[at]
+    time_rank = ranks(events.index, events.time)
+    since, until = time_rank[end[first]], time_rank[begin[first]]  # bounds of the chosen session in each round
+    np.minimum.at(since, at[is_chosen], time_rank[end[is_chosen]])
+    np.maximum.at(until, at[is_chosen], time_rank[begin[is_chosen]])
+    at = np.minimum(np.searchsorted(rounds, round_of), len(rounds) - 1)
+    between = (rounds[at] == round_of) & (chosen[at] == session)
+    between &= np.where(ends, time_rank < until[at], time_rank > since[at])
     part = np.where(between, 1, 2 * ends)
-    return ranks(np.where(between, told, places), part, turn)
+    return ranks(np.where(between, time_rank, places), part, round_of)
 
 
 def is_end(kind: npt.NDArray[np.int8]) -> npt.NDArray[np.bool_]:
-    """Which events are certainly the last of their operation."""
+    """Return a mask of the definite completions: ok and fail."""
     return np.isin(kind, (_OK, _FAIL))
 
 
 def goes_on(events: EventTimes) -> tuple[Rows, Rows]:
-    """The rows in which a session was answered, and those in which it went on with its next operation."""
+    """Return the rows of definite completions, and the rows of their sessions' next invocations."""
     rows = np.flatnonzero(events.is_client)
-    in_turn = rows[np.lexsort((events.time[rows], events.session[rows]))]
-    session, kind = events.session[in_turn], events.kind[in_turn]
+    by_session = rows[np.lexsort((events.time[rows], events.session[rows]))]
+    session, kind = events.session[by_session], events.kind[by_session]
     follows = (session[:-1] == session[1:]) & (kind[1:] == _INVOKE) & is_end(kind[:-1])
-    return in_turn[:-1][follows], in_turn[1:][follows]
+    return by_session[:-1][follows], by_session[1:][follows]
 
 
 def sessions(columns: Columns) -> Rows:
-    """A number for the session of each row: of its process, unless sessions have names, as invocations tell them."""
+    """Return a session number for each row: that of the session named by its invocation, or else that of its process."""
     by_process = sorted_by(columns.process)
     named = columns.session[by_process]
-    asked = np.maximum.accumulate(np.where(columns.kind[by_process] == _INVOKE, np.arange(len(by_process)), 0))
+    last_invocation = np.maximum.accumulate(
+        np.where(columns.kind[by_process] == _INVOKE, np.arange(len(by_process)), 0)
+    )
     found = np.empty(len(by_process), dtype=np.int64)
-    found[by_process] = named[asked]
+    found[by_process] = named[last_invocation]
     return np.where(found == ABSENT, len(columns.sessions) + columns.process, found)
 
 
 def keeps_own_order(columns: Columns, places: Rows) -> bool:
-    """Whether everything that a session was answered has a place before what it did next."""
+    """Return whether `places` puts each definite completion before its session's next invocation."""
     end, begin = goes_on(moments(columns))
     return bool(np.all(places[end] < places[begin]))

@@ -1,4 +1,4 @@
-"""Writes a history down while it happens: one line an event, and nothing that a sudden death could take back.
+"""Recording a history while it happens. Each event is written immediately, so it survives a crash of the process.
 
     with record("history.jsonl") as recorder:
         with recorder.operation(process=3, action="write", key="x", argument=1):
@@ -6,12 +6,15 @@
         with recorder.operation(process=3, action="read", key="x") as operation:
             operation.result = client.get("x")
 
-The invocation is in the file before the body runs. A body that ends is `ok`, with the result that it assigned, or none; one
-that raises ends in `info`, or in `fail` where the exception is of a kind that was declared definite, and the exception goes
-on upwards. Retries belong inside one operation, each in `operation.attempt()`.
+The invocation is written before the block runs. A block that exits normally is recorded as `ok`, with the result that
+it
+assigned, if any. A block that raises is recorded as `info`, or as `fail` if the exception's type was declared definite,
+and
+the exception propagates. Put retries inside one operation, each in `operation.attempt()`.
 
-Every event is one write(2) to a descriptor in append mode, so threads, tasks of asyncio and processes may record into one
-file: hand them the recorder itself (it survives fork and pickle), or let them `record(path, join=True)`.
+Each event is a single write(2) to a descriptor in append mode, so threads, asyncio tasks and processes can share a
+file.
+Pass them the recorder (it survives fork and pickle), or let them call `record(path, join=True)`.
 """
 
 from __future__ import annotations
@@ -36,16 +39,18 @@ from .open_operation import OpenOperation, describe, told
 from .sources import open_source
 from .values import Map, Value
 
+__all__ = ["ORIGIN", "SUCCESSOR", "Clock", "Fsync", "OpenOperation", "Recorder", "record"]
+
 Fsync: TypeAlias = Literal["never", "close", "always"]
 Clock: TypeAlias = Callable[[], int]
 
 ORIGIN: Final = "began_monotonic_ns"
-"""The field of the header that tells those who join when the recording began, by the machine's monotonic clock."""
+"""The header field with the recording's start on the machine's monotonic clock. Joining recorders read it."""
 
 SUCCESSOR: Final = 1_000_000
-"""A process ends with its first info; its client goes on as the process whose number is higher by this.
+"""The increment of a client's process number after an `info`, which ends a process as in Jepsen.
 
-One with a name goes on under its name with a number: `web-1`, `web-1 #2`, `web-1 #3`.
+A named process gets a suffix instead: `web-1`, `web-1 #2`, `web-1 #3`.
 """
 
 
@@ -58,18 +63,18 @@ def record(
     join: bool = False,
     clock: Clock | None = None,
 ) -> Recorder:
-    """Begin a recording.
+    """Start recording a history.
 
     Args:
-        path: the file; there must be nothing in it yet, unless `join` is set.
-        header: what is said about the history as a whole.
-        fsync: when the file is forced to the disk: never, when the recorder is closed, or after each event.
-        definite: exceptions that rule out that the operation took effect, or ever will.
-        join: somebody records into this file already; add to it.
-        clock: the time in nanoseconds; by default since the recording began.
+        path: The file to write. It must be new or empty, unless `join` is set.
+        header: Metadata for the whole history.
+        fsync: When to flush the file to disk: `never`, on `close`, or `always` (after each event).
+        definite: Exception types that guarantee that the operation has not taken effect and never will.
+        join: Append to a file that another recorder has started.
+        clock: Returns the time in nanoseconds. The default is the time since the recording started.
 
     Raises:
-        UsageError: there is something in the file, or it cannot be written.
+        UsageError: The file is not empty, or cannot be written.
     """
     origin = _origin(path, clock) if join else monotonic_ns()
     recorder = Recorder(path, origin, fsync=fsync, definite=definite, clock=clock)
@@ -77,7 +82,7 @@ def record(
         return recorder
     if recorder.path.stat().st_size:
         recorder.close()
-        raise UsageError(f"{path}: there is a recording already. Choose another name, or add to it with join=True")
+        raise UsageError(f"{path}: the file already holds a recording. Choose another name, or append with join=True")
     if clock is None:
         header = msgspec.structs.replace(header, extra=Map({**header.extra, ORIGIN: origin}))
     recorder.write(encode_header(header))
@@ -85,7 +90,7 @@ def record(
 
 
 def _origin(path: Path | str, clock: Clock | None) -> int:
-    """When the recording that we join began, as its header tells."""
+    """Return the start time in the header of the recording at `path`."""
     with open_source(path) as source:
         first = next(iter(source), b"")
     try:
@@ -93,14 +98,14 @@ def _origin(path: Path | str, clock: Clock | None) -> int:
     except MalformedHistory as problem:
         raise problem.located(path=str(path), line=1) from problem
     if clock is None and type(origin) is not int:
-        raise UsageError(f"{path}: its header does not tell when the recording began; give a clock of your own")
+        raise UsageError(f"{path}: the header has no start time for the recording; pass your own clock=")
     return origin or 0
 
 
 class Recorder:
-    """Writes events into a file, from any number of threads, tasks and (forked or pickled) processes.
+    """Writes events to a file from any number of threads, tasks and (forked or pickled) processes.
 
-    A process id belongs to one caller at a time. `record` makes one.
+    Create one with `record`. Each process ID must be used by one caller at a time.
     """
 
     def __init__(
@@ -120,7 +125,7 @@ class Recorder:
         try:
             self._descriptor = os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, 0o644)
         except OSError as error:
-            raise UsageError(f"{path}: cannot be recorded into: {error.strerror or error}") from error
+            raise UsageError(f"{path}: cannot write the recording: {error.strerror or error}") from error
 
     def __reduce__(self) -> tuple[Any, ...]:
         return _reopened, (self.path, self._origin, self._fsync, self.definite, self._clock)
@@ -132,7 +137,7 @@ class Recorder:
         self.close()
 
     def close(self) -> None:
-        """End the recording; operations that are open stay pending."""
+        """End the recording. Operations that are still open remain pending."""
         descriptor, self._descriptor = self._descriptor, -1
         if descriptor >= 0:
             try:
@@ -155,10 +160,10 @@ class Recorder:
         error: Value = None,
         extra: Map = NOTHING,
     ) -> None:
-        """Write one event down, whatever it means; its time is that of the recorder's clock unless given.
+        """Write one event without validating it. `time` defaults to the recorder's clock.
 
         Raises:
-            UsageError: it cannot be written.
+            UsageError: The event cannot be written.
         """
         with self._lock:
             event = Event(
@@ -176,10 +181,10 @@ class Recorder:
             self.write(encode_event(event))
 
     def write(self, line: bytes) -> None:
-        """Append a line with its end, in one piece.
+        """Append `line`, which must include its newline, in a single write.
 
         Raises:
-            UsageError: the recorder is closed, or the disk does not take it.
+            UsageError: The recorder is closed, or the write fails.
         """
         if self._descriptor < 0:
             raise UsageError(f"{self.path}: the recording has ended")
@@ -188,9 +193,9 @@ class Recorder:
             if self._fsync == "always":
                 os.fsync(self._descriptor)
         except OSError as error:
-            raise UsageError(f"{self.path}: cannot be recorded into: {error.strerror or error}") from error
+            raise UsageError(f"{self.path}: cannot write the recording: {error.strerror or error}") from error
         if written != len(line):
-            raise UsageError(f"{self.path}: only a part of a line could be written; is the disk full?")
+            raise UsageError(f"{self.path}: only part of a line could be written; is the disk full?")
 
     @contextmanager
     def operation(
@@ -203,13 +208,13 @@ class Recorder:
         session: Process | None = None,
         node: str | None = None,
     ) -> Iterator[OpenOperation]:
-        """Record the operation that the body performs.
+        """Record the operation that the `with` block performs.
 
-        A process that has ended in `info` goes on as its successor, in the same session.
+        After an `info`, the client continues under a new process ID (see `SUCCESSOR`) in the same session.
 
         Raises:
-            UsageError: the process has an open operation, the argument or result is no JSON value, or an ok read does not
-                say what it read (it is recorded as `info` then).
+            UsageError: The process already has an open operation, the argument or result is not a JSON value, or an ok
+                read has no result (it is then recorded as `info`).
         """
         operation = self._invoke(process, action, told(key), told(argument), session, node)
         try:
@@ -232,7 +237,7 @@ class Recorder:
         with self._lock:
             if process in self._open:
                 raise UsageError(
-                    f"process {process} has an open {self._open[process]}; a process does one thing at a time"
+                    f"process {process} has an open {self._open[process]}; a process runs one operation at a time"
                 )
             self._open[process] = action
             infos = self._infos[process]
@@ -242,7 +247,7 @@ class Recorder:
         try:
             self._event_of(operation, Kind.INVOKE, argument, None)
         except UsageError:
-            del self._open[process]  # it never began
+            del self._open[process]  # the invocation was not recorded
             raise
         return operation
 
@@ -269,7 +274,7 @@ class Recorder:
 
 
 def _successor(process: Process, infos: int) -> Process:
-    """Who goes on for a client that has ended in `info` so often."""
+    """Return the process ID that a client uses after `infos` indeterminate operations."""
     if isinstance(process, int):
         return process + SUCCESSOR * infos
     return f"{process} #{infos + 1}" if infos else process

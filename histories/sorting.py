@@ -1,4 +1,4 @@
-"""Rows sorted by some of their columns, however many there are: in runs that are held, and then merged page by page."""
+"""External merge sort of rows by integer columns: runs are sorted in memory, spilled in pages, and then merged."""
 
 from __future__ import annotations
 
@@ -12,27 +12,26 @@ import numpy.typing as npt
 from .pages import PageBuffer
 
 Batch: TypeAlias = dict[str, npt.NDArray[Any]]
-"""Columns of one length, by name."""
+"""Columns of equal length, by name."""
 Key: TypeAlias = tuple[int, ...]
-"""What the columns say in one row by which rows are sorted, the first one first."""
+"""The values of the sort columns in one row, most significant first."""
 
 RUN_ROWS: Final = 1 << 16
-"""So many rows are sorted at once."""
+"""The number of rows sorted in memory at once."""
 PAGE_ROWS: Final = 1 << 11
-"""So many of each run are held while runs are merged."""
+"""The number of rows per spilled page. The merge holds about one page per run."""
 
 
 class Sorter:
-    """Takes batches of rows, and gives them back in order, as often as somebody asks."""
+    """Collects batches of rows and yields them in sorted order. It can be iterated more than once."""
 
-    def __init__(self, by: Sequence[str], shelf: PageBuffer) -> None:
-        self._by, self._shelf = by, shelf
+    def __init__(self, by: Sequence[str], spill_buffer: PageBuffer) -> None:
+        self._by, self._shelf = by, spill_buffer
         self._run: list[Batch] = []
         self._size = 0
         self._firsts: list[Key] = []
 
     def add(self, batch: Batch) -> None:
-        """Take in some rows."""
         self._run.append(batch)
         self._size += size_of(batch)
         if self._size >= RUN_ROWS:
@@ -55,46 +54,47 @@ class Sorter:
 
 
 def swept(pages: Iterable[tuple[Batch, Key | None]], by: Sequence[str]) -> Iterator[Batch]:
-    """The rows of all pages in order. With each comes a key that nothing on later ones is before, with the last None."""
-    held: list[Batch] = []
+    """Yield the rows of all pages in sorted order.
+
+    Each page comes with a lower bound on the keys of all later pages; the last page comes with None.
+    """
+    buffered: list[Batch] = []
     size = wanted = 0
     for page, bound in pages:
-        held.append(page)
+        buffered.append(page)
         size += size_of(page)
         if bound is not None and size < wanted:
             continue
-        rows = _sorted(held, by)
+        rows = _sorted(buffered, by)
         ready = size if bound is None else _before(rows, by, bound)
         if ready:
             yield take(rows, slice(ready))
-        held, size = [{name: column[ready:].copy() for name, column in rows.items()}], size - ready
+        buffered, size = [{name: column[ready:].copy() for name, column in rows.items()}], size - ready
         wanted = 2 * size
 
 
 def size_of(batch: Batch) -> int:
-    """How many rows there are."""
+    """Return the number of rows in `batch`."""
     return len(next(iter(batch.values())))
 
 
 def take(batch: Batch, rows: Any) -> Batch:
-    """Some rows: a slice, a mask or places."""
+    """Return the rows selected by a slice, mask or index array."""
     return {name: column[rows] for name, column in batch.items()}
 
 
 def joined(batches: Sequence[Batch]) -> Batch:
-    """The rows of all, one after the other."""
     if len(batches) == 1:
         return batches[0]
     return {name: np.concatenate([batch[name] for batch in batches]) for name in batches[0]}
 
 
 def objects(values: Iterable[Any], size: int) -> npt.NDArray[Any]:
-    """A column of any values."""
+    """Return `values` as an array of objects."""
     return np.fromiter(values, dtype=object, count=size)
 
 
 def same_in_all(value: Any, size: int) -> npt.NDArray[Any]:
-    """A column with one value."""
     return objects(repeat(value, size), size)
 
 
@@ -105,7 +105,7 @@ def _sorted(batches: Sequence[Batch], by: Sequence[str]) -> Batch:
 
 
 def _before(rows: Batch, by: Sequence[str], key: Key) -> int:
-    """How many rows are before a key."""
+    """Return the number of rows that sort before `key`."""
     less, equal = np.zeros(size_of(rows), dtype=np.bool_), np.ones(size_of(rows), dtype=np.bool_)
     for name, bound in zip(by, key, strict=True):
         less |= equal & (rows[name] < bound)

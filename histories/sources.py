@@ -1,4 +1,4 @@
-"""Where lines come from: a file or standard input, whatever it is packed in, one line at a time and never too much at once."""
+"""Reading lines from a file or standard input, with decompression, decoding and size limits."""
 
 from __future__ import annotations
 
@@ -20,21 +20,21 @@ from .values import DEPTH_MAX
 
 STANDARD_INPUT: Final = "standard input"
 HEAD_BYTES: Final = 8192
-"""How much of a file its format is recognised by."""
+"""The number of leading bytes used to detect a file's format."""
 PIECE_BYTES: Final = 1 << 18
-"""How much of one line a piece holds, where the line ends no value."""
+"""The size of the chunks in which input is read."""
 
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"
 
 
 class Limits(msgspec.Struct, frozen=True, kw_only=True):
-    """How much a reader takes in, so that no file can exhaust the memory; sizes are those of the decompressed text.
+    """Limits that keep a file from exhausting memory. Sizes refer to the decompressed text.
 
     Attributes:
-        line_bytes_max: of one line.
-        bytes_max: of the whole.
-        events_max: how many events.
-        depth_max: how deeply values are nested.
+        line_bytes_max: The maximum size of a line.
+        bytes_max: The maximum size of the file.
+        events_max: The maximum number of events.
+        depth_max: The maximum nesting depth of a value.
     """
 
     line_bytes_max: int = 16 * 2**20
@@ -43,11 +43,11 @@ class Limits(msgspec.Struct, frozen=True, kw_only=True):
     depth_max: int = DEPTH_MAX
 
     def exceeded(self, name: str, what: str, *, line: int | None = None) -> MalformedHistory:
-        """The complaint that something is larger than the limit of that name."""
+        """Return the error for input that exceeds the limit called `name`."""
         return MalformedHistory(
             f"{what} than {getattr(self, name):,} (limit {name})",
             line=line,
-            hint=f"If it is meant to be so, raise the limit with Limits({name}=...)",
+            hint=f"If this is intended, raise the limit with Limits({name}=...)",
         )
 
 
@@ -55,15 +55,15 @@ DEFAULT_LIMITS: Final = Limits()
 
 
 class Source:
-    """The lines of one file, in order, without their ends.
+    """The lines of one file, without their line endings.
 
     Attributes:
-        path: as errors name it.
-        number: of the line that was read last, from 1.
-        complete: whether that line had an end; the last line of a recorder that was killed may have none.
-        is_enclosed: whether what is read stands inside something else, whose rest says nothing.
-        passed_over: how many lines were rewritten to nothing.
-        taken_for: the encoding, where nothing said which it was.
+        path: The name to use in error messages.
+        number: The 1-based number of the last line read.
+        complete: Whether that line ended in a newline. The last line of a killed recorder may not.
+        is_enclosed: Whether the events are embedded in a larger value, whose remainder is ignored.
+        ignored_lines: The number of lines that `rewrite` turned into blank lines.
+        guessed_encoding: The encoding that was assumed for a file that is not UTF-8, or None.
     """
 
     def __init__(
@@ -80,11 +80,11 @@ class Source:
         self._head, self._head_bytes = b"", 0
         self.taken_for: str | None = None
 
-        def may_be_it(member: io.BufferedReader, name: str) -> bool:
+        def is_wanted_member(member: io.BufferedReader, name: str) -> bool:
             return is_wanted is not None and is_wanted(Source(member, name, limits, encoding=encoding))
 
         try:
-            self._stream, self._errors = unpacked(buffered(stream), path, may_be_it)
+            self._stream, self._errors = unpacked(buffered(stream), path, is_wanted_member)
             if encoding:
                 self._stream = recoded(self._stream, encoding)
             while (head := self.head()) and (text := as_utf8(self._stream, head)):
@@ -99,7 +99,7 @@ class Source:
         self.taken_for = encoding
 
     def head(self, size: int = HEAD_BYTES) -> bytes:
-        """So many first bytes, or all where there are fewer; they are not consumed."""
+        """Return up to `size` leading bytes without consuming them."""
         if self._head_bytes < size:
             try:
                 self._head, self._stream = begun(self._stream, size)
@@ -109,19 +109,19 @@ class Source:
         return self._head[:size]
 
     def skip(self, size: int) -> None:
-        """Pass over so many of the first bytes, which are no more than those of a head."""
+        """Skip `size` leading bytes, which must lie within a prefix returned by `head`."""
         self.number += self._stream.read(size).count(b"\n")
         self._head_bytes = 0
 
     def rewrite(self, line: Callable[[bytes], bytes]) -> None:
-        """Read on as if each line, which comes with its end, said something else, or nothing: those are counted."""
+        """Pass each remaining line, with its newline, through `line`. Lines that become blank are counted."""
         read, size = self._stream.readline, self.limits.line_bytes_max + 1
 
         def lines() -> Iterator[bytes]:
-            while told := read(size):
-                instead = line(told)
-                self.passed_over += instead.isspace() and not told.isspace()
-                yield instead
+            while original := read(size):
+                rewritten = line(original)
+                self.passed_over += rewritten.isspace() and not original.isspace()
+                yield rewritten
 
         self._stream, self._head_bytes = stream_of(lines()), 0
 
@@ -130,13 +130,13 @@ class Source:
             yield line.rstrip(b"\r\n")
 
     def batches(self) -> Iterator[tuple[int, list[bytes]]]:
-        """The lines of each of the `blocks`, with the number of the first."""
+        """Yield the first line number and the lines of each block; see `blocks`."""
         return ((first, lines_of(text)) for first, text in self.blocks())
 
     def blocks(self) -> Iterator[tuple[int, bytes]]:
-        """Many lines as one text, with the number of the first; line 1 comes alone, since it may say what the others mean.
+        """Yield blocks of whole lines, each with its first line number. Line 1 is its own block, since it may be a header.
 
-        A line that is too long is complained about after those before it were given.
+        The error for an overlong line is raised after the lines before it have been yielded.
         """
         if head := self._next():
             yield self.number, head
@@ -147,7 +147,7 @@ class Source:
             first, is_long = self.number + 1, len(text) > limit and max(map(len, lines_of(text))) > limit
             if is_long:
                 text = b"".join(line + b"\n" for line in takewhile(lambda line: len(line) <= limit, lines_of(text)))
-                self.complete = True  # as far as it is given
+                self.complete = True  # the part that is yielded ends in a newline
             if text:
                 self.number += _ends_in(text) + (not text.endswith(b"\n"))
                 yield first, text
@@ -155,10 +155,11 @@ class Source:
                 raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number + 1)
 
     def pieces(self) -> Iterator[bytes]:
-        """The text for formats in which an end of line is only space: many lines at once with their ends, line 1 by itself.
+        """Yield the text in chunks, for formats in which a newline is only whitespace. Line 1 is its own chunk.
 
-        A format like that may hold all that it has in one line: one that is longer than a piece is cut after a brace. What
-        waits for its end is no longer than a line may be. `number` is that of the line in which the piece begins.
+        Such a file may be a single line, so a line longer than a chunk is split after a closing brace. The unsplit
+        remainder is
+        limited to `line_bytes_max`. `number` is the line on which the current chunk starts.
         """
         self.number += 1
         rest, read = b"", self._stream.readline
@@ -184,7 +185,6 @@ class Source:
         return line
 
     def _take(self, read: Callable[[int], bytes], bytes_max: int) -> bytes:
-        """What comes next of the stream."""
         try:
             taken = read(bytes_max)
         except self._errors as error:
@@ -200,11 +200,11 @@ class Source:
         if isinstance(error, OSError) and error.errno is not None:
             return UsageError(f"{self.path}: cannot be read: {error.strerror}")
         if isinstance(error, UnicodeDecodeError):
-            return MalformedHistory(f"damaged {error.encoding.upper()}: {error.reason}", path=self.path, hint=NAME_IT)
+            return MalformedHistory(f"invalid {error.encoding.upper()}: {error.reason}", path=self.path, hint=NAME_IT)
         return MalformedHistory(
-            f"the compressed data is damaged or cut off ({error})",
+            f"the compressed data is corrupt or truncated ({error})",
             path=self.path,
-            hint="Decompress it by hand (`gzip -dc`, `xz -dc`, `zstd -dc`) and read what is left",
+            hint="Decompress it manually (`gzip -dc`, `xz -dc`, `zstd -dc`) and check the part that is recovered",
         )
 
 
@@ -213,13 +213,13 @@ def _ends_in(text: bytes) -> int:
 
 
 def lines_of(text: bytes) -> list[bytes]:
-    """The lines of a text, without their ends."""
+    """Split `text` into lines without their line endings."""
     lines = text.removesuffix(b"\n").split(b"\n")
     return [line.rstrip(b"\r") for line in lines] if b"\r" in text else lines
 
 
 IsWanted: TypeAlias = Callable[[Source], bool]
-"""Whether this is what one looks for among the files in an archive."""
+"""A predicate that selects the file to read from an archive."""
 
 
 @contextmanager
@@ -229,17 +229,17 @@ def open_source(
     is_wanted: IsWanted | None = None,
     encoding: str | None = None,
 ) -> Iterator[Source]:
-    """The lines of this file, or of standard input for `-`; how it is packed, and its encoding, is seen from its first bytes.
+    """Open a file, or standard input for `-`. Compression and encoding are detected from the first bytes.
 
     Raises:
-        UsageError: it cannot be opened, or is an archive with no wanted file in it, or with several.
-        MalformedHistory: it is damaged from the beginning.
+        UsageError: The file cannot be opened, or is an archive without exactly one wanted file.
+        MalformedHistory: The start of the file is corrupt.
     """
     if str(path) == "-":
         yield Source(sys.stdin.buffer, STANDARD_INPUT, limits, is_wanted, encoding)
         return
     try:
-        stream = Path(path).open("rb", buffering=HEAD_BYTES)  # noqa: SIM115  # closed below; what opening raises is not what reading raises
+        stream = Path(path).open("rb", buffering=HEAD_BYTES)  # noqa: SIM115  # closed below; only errors from opening are caught here
     except (OSError, ValueError) as error:
         raise UsageError(f"{path}: cannot be read: {getattr(error, 'strerror', None) or error}") from error
     with stream:

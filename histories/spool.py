@@ -1,4 +1,4 @@
-"""A history that is still being written: its lines wait in a file, and can be read as they come, or all once more."""
+"""A buffer for a history that is still being written, which can be parsed incrementally or as a whole."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from .reading import ReadingOptions
 from .sources import Source
 
 BY_LINE: Final = frozenset({"jsonl", "edn", "jepsen-log", "kv-log", "short"})
-"""The formats in which a line means the same without those before it."""
+"""The formats in which a line can be parsed without the preceding ones."""
 
 
 class Spool:
-    """Takes whole lines; errors and histories have `name` for their path."""
+    """Collects complete lines in a temporary file. Errors and histories use `name` as their path."""
 
     def __init__(self, options: ReadingOptions, name: str) -> None:
         self._options, self._name = options, name
@@ -29,30 +29,30 @@ class Spool:
         self._new, self._has_keys = bytearray(), False
 
     def write(self, lines: bytes) -> None:
-        """Add these."""
+        """Append complete lines."""
         self._new += lines
 
     def latest(self) -> History:
-        """The events of the lines since the last look.
+        """Parse the lines written since the last call of `latest` or `whole`.
 
         Raises:
-            MalformedHistory: these lines cannot be read by themselves.
+            MalformedHistory: These lines cannot be parsed on their own.
         """
         source = Source(io.BytesIO(self._flush()), self._name, self._options.limits, encoding=self._options.encoding)
         draft = Draft(self._options.limits, failed_cas=self._options.failed_cas)
         codec = recognise(source, draft)
         if codec.NAME not in BY_LINE:
-            raise MalformedHistory(f"a line of {codec.NAME} needs those before it")
+            raise MalformedHistory(f"a {codec.NAME} line cannot be parsed without the preceding lines")
         codec.read(source, draft)
-        if draft.pairs is None:  # a few lines may look like pairs, and be none
+        if draft.pairs is None:  # a few lines can look like key-value pairs by accident
             draft.pairs = self._has_keys and all((columns.key == ABSENT).all() for columns in draft.so_far())
         return History(draft.told())
 
     def whole(self) -> History:
-        """All events.
+        """Parse all lines written so far.
 
         Raises:
-            MalformedHistory: they are no history.
+            MalformedHistory: They are not a valid history.
         """
         self._flush()
         with self._path.open("rb") as file:
@@ -67,5 +67,5 @@ class Spool:
         return lines
 
     def close(self) -> None:
-        """Remove the file."""
+        """Delete the temporary file."""
         self._folder.cleanup()

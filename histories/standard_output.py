@@ -1,4 +1,4 @@
-"""Standard output, whose disk may be full and whose reader may have left."""
+"""Writing to standard output, with handling of a full disk and a closed pipe."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from .errors import UsageError
 
 @contextmanager
 def standard_output() -> Iterator[TextIO]:
-    """What to write to; all of it is written when this ends. A reader who has left (`| head`) is no reason to fail.
+    """Yield standard output, and flush it on exit. A closed pipe (`| head`) is not an error.
 
     Raises:
-        UsageError: it cannot be written.
+        UsageError: The output cannot be written.
     """
     try:
         yield sys.stdout
         sys.stdout.flush()
     except OSError as error:
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # what is left would fail again at the end
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # or the flush at exit would fail again
         if not isinstance(error, BrokenPipeError):
             raise UsageError(f"standard output: cannot be written: {error.strerror or error}") from error

@@ -1,4 +1,4 @@
-"""What happened inside the world: notes of nodes, their lives, and (in a full trace) every message."""
+"""Traces: the notes that nodes record, their crashes and restarts, and (in a full trace) every message."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ import msgspec
 from .values import Value, to_json
 
 LIFECYCLE: Final = ("start", "crash", "restart")
-"""What the world notes about a node in every run. `start` and `restart` open an incarnation, `crash` ends one."""
+"""The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer")
-"""What only a full trace holds. send(message_id, to, type, body) deliver(message_id, sender, type) drop(message_id, to, why) timer(name)"""
+"""The note kinds that only a full trace has. `FACTS` lists their fields."""
 
 FACTS: Final[Mapping[str, tuple[str, ...]]] = {
-    # the world's own
+    # the simulator
     "start": (),
     "crash": ("why",),
     "restart": (),
@@ -43,12 +43,12 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "promised": ("ballot", "slot"),
     "accepted": ("slot", "ballot", "value"),
     "decided": ("slot", "value"),
-    # messages between people
+    # chat
     "posted": ("message", "clock", "reply_to", "text"),
     "arrived": ("message",),
     "delivered": ("message",),
     "shown": ("message",),
-    # copies that are kept in case that nobody answers
+    # fallback copies for when a server does not respond
     "copied": ("key",),
     "recalled": ("key",),
     # shards
@@ -64,55 +64,82 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "used": ("key",),
     "dropped": ("key",),
     "evicted": ("key", "for_key"),
-    # replicas of data types
+    # replicated data types
     "updated": ("update", "action", "key", "argument", "timestamp"),
     "merged": ("updates",),
     "state": ("digest", "fields"),
 }
-"""The names of a note's facts, by kind. A test holds the notes of every system against it.
+"""The names of each note kind's facts. A test checks the notes of every system against this table.
 
-`restored` is noted by a node that starts with something on its disk: its term, whom it voted for (None: nobody), the last
-index of the log that it got back, and the index up to which a snapshot stands for the log (0: there is none). What is not
-restored after a crash is lost, whatever was noted before.
-`configured` says which members a node goes by from now on, and the index of the log entry that says so (0: it was set up
-with them); an entry counts from its append on, so the note follows `appended`, and a truncation that takes the entry away
-is followed by the configuration before it. A node that starts notes it after `restored`, or first of all.
-`compacted` is noted when a durable snapshot has taken the place of the log up to an index, `installed` when that snapshot
-came from another node: the state machine stands at that index then, and what the log held up to there is gone, or, where
-its entry at that index is another one, all of it.
-`promised`, `accepted` and `decided` are what acceptors and learners of Paxos do: a ballot is (number, node), compared in
-that order; the first two are noted when they are durable. A decree alone is slot 1. A promise without a slot is one for all.
-`acknowledged` is noted where an answer to a client leaves: for which entry, of which term.
-`posted` is a message put into the system at its own node, with the vector clock it carries as sorted (node, count) pairs;
-`arrived` is a copy of it reaching another node, new or not; `delivered` is the moment when that node takes it in; and
-`shown` when a reader can see it, at its own node too, from then until the node crashes. A node that restarts notes all
-three again for what it got back from its disk, word for word; that is no second message.
-`copied` is noted by a client that keeps a copy of what it has just read, `recalled` when it answers with the last copy.
-`updated` is noted where an update is made, before it is durable: its id, what was asked for, and a timestamp that puts all
-updates in one order. Of a list, the key is the index and the argument the element, also where it is deleted.
-`scanned` is a look at the shard with the keys from `begin` to `end`, for the sake of those from `first` to `last`. `moving` is
-noted when a node begins to give keys away, and again when it goes on with that after a restart, `moved` when it knows that
-the other node has them.
-`enlisted` is noted by the coordinator of a transaction when it asks the participants for their votes; `prepared` by each of
-them when its vote, "yes" or "no", is durable and before anybody hears of it; `concluded` by every node when it knows the
-decision, "commit" or "abort", and a crash cannot take that back. Who votes no knows it at once.
-`cached`, `used`, `dropped` and `evicted` are what a cache does with an entry of a shard: it keeps a new value, somebody reads
-it, it is gone because it was deleted, moved or expired, and it had to go to make room for another key.
-`merged` names the ids of updates that a replica's state has taken in, its own too, one by one or those of another state that
-was merged into it; what it had already may be named again, and a replica that restarts names what it got back. `state` is
-the state as it stands then: a digest that is equal where states are (a small state may stand for itself), and any of its
-fields by name, for people; `value` is what a reader is told.
+Raft:
+
+- `restored`: a node starts with data on disk. The facts are its term, its vote (or None), the last index of the
+  recovered log, and the last index covered by a snapshot (0 if none). Anything not restored after a crash is lost,
+  regardless of earlier notes.
+- `configured`: the membership that a node uses from now on, and the index of the log entry that defines it (0 for the
+  initial membership). An entry takes effect when appended, so this note follows `appended`. A truncation that removes
+  the entry is followed by the previous configuration. A starting node notes it after `restored`, or else first.
+- `compacted`: a durable snapshot has replaced the log up to an index.
+- `installed`: the same, for a snapshot from another node. The state machine is then at that index. The log up to the
+  index is discarded, and so is the rest if the node's entry at that index differs.
+- `acknowledged`: a response is sent to a client for the entry with this index and term.
+
+Paxos:
+
+- `promised` and `accepted` are noted by acceptors once durable, and `decided` by learners. A ballot is (number, node),
+  compared in that order. Single-decree Paxos uses slot 1. A promise without a slot covers all slots.
+
+Chat:
+
+- `posted`: a message enters the system at its own node. Its vector clock is a sorted tuple of (node, count) pairs.
+- `arrived`: a copy, possibly a duplicate, reaches another node.
+- `delivered`: that node delivers the message.
+- `shown`: the message is visible to readers at a node, including its own, from now until the node crashes.
+- A restarting node repeats these three notes verbatim for each message that it recovers from disk. They do not indicate
+  a second message.
+
+Fallback copies:
+
+- `copied`: a client stores a copy of what it just read.
+- `recalled`: the client returns its last copy.
+
+Shards:
+
+- `scanned`: the shard with the keys `begin` to `end` is scanned for the keys `first` to `last`.
+- `moving`: a node starts to hand over keys, or resumes after a restart.
+- `moved`: the node learns that the recipient has the keys.
+
+Transactions:
+
+- `enlisted`: the coordinator asks the participants for their votes.
+- `prepared`: a participant's vote, "yes" or "no", is durable and has not been sent yet.
+- `concluded`: a node knows the decision, "commit" or "abort", and a crash cannot undo that. A participant that votes no
+  knows it immediately.
+
+Caches:
+
+- `cached`: a new value is stored. `used`: it is read. `dropped`: it was deleted, moved or expired. `evicted`: it was
+  removed to make room for another key.
+
+Replicated data types:
+
+- `updated`: an update is made, and is not durable yet. The facts are its ID, the request, and a timestamp that totally
+  orders all updates. For a list, the key is the index and the argument is the element, also for a deletion.
+- `merged`: the IDs of the updates that a replica's state has incorporated, including its own, one at a time or by
+  merging another state. IDs may be repeated, and a restarting replica lists those that it recovered.
+- `state`: the current state, as a digest that is equal for equal states (a small state may be its own digest), and any
+  named fields for display. The field `value` is what a read returns.
 """
 
 
 class Note(msgspec.Struct, frozen=True):
-    """One thing that happened at a node.
+    """A record of one thing that happened at a node.
 
     Attributes:
-        time: virtual nanoseconds.
-        node: where.
-        kind: a key of `FACTS`.
-        facts: positional; `FACTS[kind]` names them.
+        time: The virtual time in nanoseconds.
+        node: The node's name.
+        kind: A key of `FACTS`.
+        facts: The values, in the order of their names in `FACTS[kind]`.
     """
 
     time: int
@@ -121,25 +148,25 @@ class Note(msgspec.Struct, frozen=True):
     facts: tuple[Value, ...] = ()
 
     def fact(self, name: str) -> Value:
-        """The fact of that name.
+        """Return the fact called `name`.
 
         Raises:
-            ValueError: this kind of note has no such fact.
+            ValueError: This kind of note has no such fact.
         """
         return self.facts[FACTS[self.kind].index(name)]
 
     def __str__(self) -> str:
         names = FACTS.get(self.kind, ())
         shown = (fact if isinstance(fact, str) else to_json(fact) for fact in self.facts)
-        told = ", ".join(f"{name} {fact}" for name, fact in zip(names, shown, strict=False))
-        return f"{self.node} {self.kind}" + (f" ({told})" if told else "")
+        text = ", ".join(f"{name} {fact}" for name, fact in zip(names, shown, strict=False))
+        return f"{self.node} {self.kind}" + (f" ({text})" if text else "")
 
 
 class Trace(Sequence[Note]):
-    """The notes of one run in the order in which they happened.
+    """The notes of one run, in the order in which they were recorded.
 
     Attributes:
-        nodes: every node that the run began with, in the order of the cluster.
+        nodes: The nodes that the run started with, in cluster order.
     """
 
     __slots__ = ("_notes", "nodes")
@@ -171,5 +198,5 @@ class Trace(Sequence[Note]):
         return f"Trace({len(self._notes)} notes of {len(self.nodes)} nodes)"
 
     def of_kind(self, *kinds: str) -> list[Note]:
-        """The notes of these kinds, in order."""
+        """Return the notes of the given kinds, in order."""
         return [note for note in self._notes if note.kind in kinds]

@@ -1,4 +1,4 @@
-"""Which completion belongs to which invocation: processes take turns in asking and being answered."""
+"""Matching completions to invocations. Each process alternates between the two."""
 
 from __future__ import annotations
 
@@ -19,23 +19,23 @@ from .values import same, to_json
 Rows: TypeAlias = npt.NDArray[np.int64]
 
 READS: Final = frozenset({"read", "get"})
-"""Actions whose ok completion must have a value: `null` observes absence, and nothing at all observes nothing."""
+"""The actions whose ok completion must have a value. `null` observes absence, but a missing value observes nothing."""
 
 _INVOKE, _OK, _INFO = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.INFO))
 
 pair_in_turn: Final[Callable[..., list[Rows] | None]] = getattr(native.core, "pair_in_turn", lambda *_: None)
-"""Pairs where processes invoke and complete in turn and do nothing after an info, and the native core is there."""
+"""The Rust fast path. It returns None without the core, or unless processes alternate and stop after an `info`."""
 
 Where: TypeAlias = Callable[[int], dict[str, Any]]
-"""The path and line of the event with this index, as keyword arguments of `MalformedHistory`."""
+"""Returns the location of the event with a given index, as keyword arguments for `MalformedHistory`."""
 
 
 class Turns:
-    """Pairs the events of each process in the order of its lines; a history may come page by page.
+    """Pairs each process's events in line order. The history may be passed page by page.
 
     Attributes:
-        where: tells the place of an event.
-        late: the processes that answered after an info, and how often.
+        where: Returns the location of an event.
+        late: For each process, the number of completions that followed an `info`.
     """
 
     def __init__(self, where: Where) -> None:
@@ -45,30 +45,33 @@ class Turns:
 
     @property
     def remarks(self) -> tuple[str, ...]:
-        """What a reader should know."""
-        late = [_counted(process, "answers after its info; it stays pending", self.late) for process in self.late]
-        return (*late, *(_counted(process, "goes on after its info", self._reused) for process in self._reused))
+        """Remarks about processes that have events after an `info`."""
+        late = [
+            _counted(process, "completes an operation after its info; it stays pending", self.late)
+            for process in self.late
+        ]
+        return (*late, *(_counted(process, "is reused after its info", self._reused) for process in self._reused))
 
     def pair(self, columns: Columns) -> tuple[Rows, Rows]:
-        """The rows of invocations, and for each that of its completion, -1 where there is none.
+        """Return the rows of the invocations, and the row of each one's completion or -1.
 
         Raises:
-            MalformedHistory: a completion without an invocation, or with another action or key; two open operations of one
-                process; an ok read that does not say what it read.
+            MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two
+                open operations; or an ok read has no value.
         """
         found = self.take(columns)
         must_match(columns, *found, self.where)
         return found
 
     def take(self, columns: Columns, before: int = 0) -> tuple[Rows, Rows]:
-        """The same, whatever a completion says.
+        """Pair events like `pair`, but without validating the completions' contents.
 
         Args:
-            columns: the events, or those of the next page.
-            before: how many of them stand on an earlier page, too: what was asked there and not answered.
+            columns: The events, or the next page of them.
+            before: The number of leading rows that are open invocations carried over from earlier pages.
 
         Raises:
-            MalformedHistory: a completion without an invocation, or two open operations of one process.
+            MalformedHistory: A completion has no invocation, or a process has two open operations.
         """
         process, kind = columns.process.astype(np.int32, copy=False), columns.kind.astype(np.int8, copy=False)
         found = pair_in_turn(process, kind, columns.clients) if self._given_up.isdisjoint(columns.processes) else None
@@ -106,26 +109,26 @@ class Turns:
 
 
 def _counted(process: Process, what: str, times: Counter[Process]) -> str:
-    often = f" ({times[process]} times)" if times[process] > 1 else ""
-    return f"process {process} {what}{often}"
+    suffix = f" ({times[process]} times)" if times[process] > 1 else ""
+    return f"process {process} {what}{suffix}"
 
 
 def must_match(columns: Columns, invocation: Rows, completion: Rows, where: Where) -> None:
-    """A completion repeats the action of its invocation, and its key or none; an ok read says what it read."""
+    """Check that each completion has its invocation's action and key (or no key), and that each ok read has a value."""
     begins, is_open = invocation, completion == ABSENT
     ends = np.where(is_open, begins, completion) if is_open.any() else completion  # an invocation matches itself
     other_action = columns.action[begins] != columns.action[ends]
     key = columns.key[ends]
     other_key = (key != ABSENT) & (key != columns.key[begins])
-    silent = is_ok_read(columns, ends) & (columns.value[ends] == ABSENT)
-    wrong = np.flatnonzero(other_action | other_key | silent)
+    no_value = is_ok_read(columns, ends) & (columns.value[ends] == ABSENT)
+    wrong = np.flatnonzero(other_action | other_key | no_value)
     if len(wrong):
         first = wrong[np.argmin(ends[wrong])]
         raise _mismatch(columns.event(int(begins[first])), columns.event(int(ends[first])), where)
 
 
 def is_ok_read(columns: Columns, rows: Rows) -> npt.NDArray[np.bool_]:
-    """Which of these rows say what was read."""
+    """Return a mask of the `rows` that are ok reads."""
     found: npt.NDArray[np.bool_] = (columns.kind[rows] == _OK) & columns.does(READS)[rows]
     return found
 
@@ -133,22 +136,22 @@ def is_ok_read(columns: Columns, rows: Rows) -> npt.NDArray[np.bool_]:
 def _mismatch(begin: Event, end: Event, where: Where) -> MalformedHistory:
     if begin.action != end.action:
         return MalformedHistory(
-            f"process {end.process} invoked {begin.action} and completes {end.action}",
+            f"process {end.process} invoked {begin.action} but completed {end.action}",
             field="f",
-            hint="A completion repeats the action of its invocation",
+            hint="A completion must have the same action as its invocation",
             **where(end.index),
         )
     if end.key is not None and not same(end.key, begin.key):
         return MalformedHistory(
-            f"process {end.process} asked for key {to_json(begin.key)} and completes {to_json(end.key)}",
+            f"process {end.process} invoked on key {to_json(begin.key)} but completed on key {to_json(end.key)}",
             field="key",
-            hint="A completion repeats the key of its invocation, or leaves it out",
+            hint="A completion must have the same key as its invocation, or none",
             **where(end.index),
         )
     return MalformedHistory(
-        f"process {end.process} completes {end.action} and does not say what it saw",
+        f"process {end.process} completed {end.action} without a value",
         field="value",
-        hint="Write null where it found nothing",
+        hint="Write null if it found nothing",
         **where(end.index),
     )
 
@@ -156,9 +159,9 @@ def _mismatch(begin: Event, end: Event, where: Where) -> MalformedHistory:
 def _two_open(columns: Columns, begin: int, again: int, where: Where) -> MalformedHistory:
     waiting, event = columns.event(begin), columns.event(again)
     return MalformedHistory(
-        f"process {event.process} invokes {event.action} while its {waiting.action} is open",
+        f"process {event.process} invoked {event.action} while its {waiting.action} was still open",
         field="process",
-        hint="A process does one thing at a time; give concurrent operations processes of their own",
+        hint="A process runs one operation at a time; use a separate process for each concurrent operation",
         **where(event.index),
     )
 
@@ -166,8 +169,8 @@ def _two_open(columns: Columns, begin: int, again: int, where: Where) -> Malform
 def _unasked(columns: Columns, row: int, where: Where) -> MalformedHistory:
     event = columns.event(row)
     return MalformedHistory(
-        f"process {event.process} completes {event.action} without an invocation",
+        f"process {event.process} completed {event.action} without an invocation",
         field="process",
-        hint="Record the invocation before the request is sent, or leave the line out with --lenient",
+        hint="Record the invocation before the request is sent, or pass --lenient to skip the line",
         **where(event.index),
     )

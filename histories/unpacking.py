@@ -1,4 +1,4 @@
-"""What is in a file that is packed: decompressed, or taken out of a zip file."""
+"""Decompression (gzip, Zstandard, xz, bzip2) and extraction from zip files."""
 
 from __future__ import annotations
 
@@ -18,25 +18,25 @@ PIECE_BYTES: Final = 1 << 18
 
 Errors: TypeAlias = tuple[type[Exception], ...]
 UNREADABLE: Final[Errors] = (OSError, EOFError, zlib.error, lzma.LZMAError, zipfile.BadZipFile, UnicodeError)
-"""What is raised while one reads on where the data is damaged, or the disk."""
+"""The exceptions raised when reading corrupt data or from a failing disk."""
 
 IsWanted: TypeAlias = Callable[[io.BufferedReader, str], bool]
-"""Whether a file in an archive, which has that name, is what one looks for."""
+"""A predicate that selects the file to read from an archive, given its stream and name."""
 
 _MAGIC_BYTES: Final = 16
 _ZSTD_LIBRARIES: Final = ("compression.zstd", "backports.zstd")
-"""The standard library's, and the same for older Pythons. (Others take a file that is cut off for one that has ended.)"""
+"""The standard library's module and its backport. Other libraries do not report truncated files."""
 _PIPED_BYTES_MAX: Final = 1 << 28
-"""How much of a zip file is kept in memory where it comes from a pipe."""
+"""The maximum size of a zip file from a pipe, which must be buffered in memory."""
 _SHEETS: Final = ("xl/workbook.xml", "content.xml")
-"""What a zip file has in it that is a spreadsheet."""
+"""The archive members that identify a zip file as a spreadsheet."""
 
 
 def unpacked(stream: io.BufferedReader, path: str, is_wanted: IsWanted) -> tuple[io.BufferedReader, Errors]:
-    """What is in a stream that may be compressed, as its first bytes tell, and what reading it may raise.
+    """Return the decompressed stream, detected by its magic bytes, and the exceptions that reading it may raise.
 
     Raises:
-        UsageError: there is no library for it, or it is a zip file with no wanted file in it, or with several.
+        UsageError: The required library is missing, or a zip file does not contain exactly one wanted file.
     """
     magic = stream.peek(_MAGIC_BYTES)
     if magic.startswith(b"\x1f\x8b"):
@@ -54,28 +54,28 @@ def unpacked(stream: io.BufferedReader, path: str, is_wanted: IsWanted) -> tuple
 
 
 def buffered(stream: Any) -> io.BufferedReader:
-    """The same stream, with a buffer that can be looked into."""
+    """Return `stream` as a `BufferedReader`, which supports `peek`."""
     return stream if isinstance(stream, io.BufferedReader) else io.BufferedReader(stream)
 
 
 def begun(stream: io.BufferedReader, size: int) -> tuple[bytes, io.BufferedReader]:
-    """So many first bytes, or all where there are fewer, and a stream that still has them."""
+    """Return up to `size` leading bytes, and a stream that still starts with them."""
     head = stream.peek(size)[:size]
     if len(head) == size:
         return head, stream
-    head = stream.read(size)  # a pipe shows only what has come so far, and a buffer what it holds
+    head = stream.read(size)  # `peek` returns only what is buffered or has arrived in the pipe
     return head, stream_of(pieces_of(stream, head))
 
 
 def pieces_of(stream: io.BufferedReader, first: bytes = b"") -> Iterator[bytes]:
-    """What a stream still has, piece by piece, after this."""
+    """Yield `first`, then the rest of `stream` in chunks."""
     yield first
     while piece := stream.read(PIECE_BYTES):
         yield piece
 
 
 class _Pieces(io.RawIOBase):
-    """Reads what comes piece by piece."""
+    """A raw stream over an iterable of chunks."""
 
     def __init__(self, pieces: Iterable[bytes]) -> None:
         self._pieces, self._rest = iter(pieces), memoryview(b"")
@@ -95,24 +95,24 @@ class _Pieces(io.RawIOBase):
 
 
 def stream_of(pieces: Iterable[bytes]) -> io.BufferedReader:
-    """A stream of what comes piece by piece."""
+    """Return a stream that reads the concatenation of `pieces`."""
     return io.BufferedReader(_Pieces(pieces))
 
 
 def _member(stream: io.BufferedReader, path: str, is_wanted: IsWanted) -> io.BufferedReader:
-    """The one file in a zip file that is wanted, or the only one."""
+    """Open the zip file's only member, or else its only wanted member."""
     archive = zipfile.ZipFile(stream if stream.seekable() else _copy(stream, path))
     names = [info.filename for info in archive.infolist() if not info.is_dir() and not _is_hidden(info.filename)]
     if any(sheet in names for sheet in _SHEETS):
-        raise UsageError(f"{path}: a spreadsheet. Save the sheet with the events as CSV")
+        raise UsageError(f"{path}: cannot read spreadsheets. Save the sheet with the events as CSV")
     try:
         found = names if len(names) == 1 else [name for name in names if is_wanted(buffered(archive.open(name)), name)]
         if len(found) == 1:
             return buffered(archive.open(found[0]))
-    except RuntimeError as error:  # a password, or a way of compressing that Python does not know
-        raise UsageError(f"{path}: cannot be unpacked: {error}. Unpack it by hand") from error
-    told = f"{len(found)} histories in it: {', '.join(found)}" if found else "no history in it"
-    raise UsageError(f"{path}: a zip file with {told}. Unpack it, and name a file or its folder")
+    except RuntimeError as error:  # encrypted, or an unsupported compression method
+        raise UsageError(f"{path}: cannot be extracted: {error}. Extract it manually") from error
+    contents = f"{len(found)} histories: {', '.join(found)}" if found else "no history"
+    raise UsageError(f"{path}: the zip file contains {contents}. Extract it, and pass a file or directory")
 
 
 def _is_hidden(name: str) -> bool:
@@ -120,18 +120,18 @@ def _is_hidden(name: str) -> bool:
 
 
 def _copy(stream: BinaryIO, path: str) -> BinaryIO:
-    """The same bytes where one can go back and forth."""
+    """Return a seekable in-memory copy of `stream`."""
     copy = stream.read(_PIPED_BYTES_MAX + 1)
     if len(copy) > _PIPED_BYTES_MAX:
-        raise UsageError(f"{path}: a large zip file, of which the end is needed first. Save it, and name the file")
+        raise UsageError(f"{path}: the zip file is too large to read from a pipe. Save it, and pass its path")
     return io.BytesIO(copy)
 
 
 def zstd_library(path: str) -> Any:
-    """Whichever library for Zstandard there is.
+    """Import and return a Zstandard library.
 
     Raises:
-        UsageError: there is none; the text says what to install for this file.
+        UsageError: None is installed. The message says what to install to read `path`.
     """
     for module in _ZSTD_LIBRARIES:
         try:
@@ -139,6 +139,6 @@ def zstd_library(path: str) -> Any:
         except ImportError:
             continue
     raise UsageError(
-        f"{path}: Zstandard, and no library for it is installed. "
-        "`pip install 'upheld[zstd]'`, or compress and decompress with `zstd` yourself"
+        f"{path}: no Zstandard library is installed. "
+        "Run `pip install 'upheld[zstd]'`, or compress and decompress with `zstd` yourself"
     )

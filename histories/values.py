@@ -1,7 +1,7 @@
-"""The values in a history: JSON's, immutable, and compared as JSON compares them.
+"""Immutable JSON values, compared with their types.
 
-Python says that `True == 1 == 1.0`; JSON does not, and neither does a register that was given `true` and answers `1`.
-`same` compares by type, and `identity` gives a key for a dict or a set that does so too.
+In Python `True == 1 == 1.0`, but a register that stores `true` and returns `1` is wrong. `same` compares values by type
+as well, and `identity` returns a dict or set key with the same equality.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from .errors import MalformedHistory
 Value: TypeAlias = "None | bool | int | float | str | tuple[Value, ...] | Map"
 
 DEPTH_MAX: Final = 100
-"""How deeply a value may be nested, unless somebody says otherwise."""
+"""The default limit on the nesting depth of a value."""
 
 
 class Map(Mapping[str, "Value"]):
-    """A JSON object as a value: immutable and hashable; equal to another when keys and values are the same by type."""
+    """An immutable, hashable JSON object. Two maps are equal if their keys and values are equal, including their types."""
 
     __slots__ = ("_hash", "_items")
 
@@ -55,10 +55,10 @@ class Map(Mapping[str, "Value"]):
 
 
 def freeze(value: Any, *, depth_max: int = DEPTH_MAX) -> Value:
-    """A JSON value as an immutable one: arrays become tuples, objects become `Map`.
+    """Return an immutable copy of a JSON value: arrays become tuples, and objects become `Map`.
 
     Raises:
-        MalformedHistory: it is no JSON value, or is nested deeper than `depth_max`.
+        MalformedHistory: It is not a JSON value, or is nested deeper than `depth_max`.
     """
     kind = type(value)
     if kind is int or kind is bool or value is None or (kind is str and value.isascii()):
@@ -77,12 +77,12 @@ def freeze(value: Any, *, depth_max: int = DEPTH_MAX) -> Value:
         case str() if is_text(value):
             return str(value)
     raise MalformedHistory(
-        f"{value!r} is no JSON value", hint="Use null, booleans, finite numbers, Unicode text, arrays and objects"
+        f"{value!r} is not a JSON value", hint="Use null, booleans, finite numbers, Unicode text, arrays and objects"
     )
 
 
 def is_text(value: str) -> bool:
-    """Whether it is Unicode text; a Python string may hold half of a surrogate pair."""
+    """Return whether `value` is valid Unicode. A Python string may contain a lone surrogate."""
     try:
         value.encode()
     except UnicodeEncodeError:
@@ -91,11 +91,7 @@ def is_text(value: str) -> bool:
 
 
 def must_nest(depth_max: int) -> None:
-    """Refuse a value that is nested deeper than was allowed: nothing is left of `depth_max`.
-
-    Raises:
-        MalformedHistory: so it is.
-    """
+    """Raise `MalformedHistory` if the remaining depth `depth_max` allows no further nesting."""
     if depth_max <= 0:
         raise MalformedHistory(
             "a value is nested too deeply (limit depth_max)",
@@ -104,7 +100,7 @@ def must_nest(depth_max: int) -> None:
 
 
 def thaw(value: Any) -> Any:
-    """The inverse of `freeze`: lists and dicts, ready for any JSON writer."""
+    """Convert a frozen value back to lists and dicts, which any JSON writer accepts."""
     match value:
         case tuple() | list():
             return [thaw(item) for item in value]
@@ -114,14 +110,15 @@ def thaw(value: Any) -> Any:
 
 
 PLAIN: Final = frozenset({int, str, type(None)})
-"""Types whose values are their own `identity`; asking here first saves a call, or one for each item of a list."""
+"""The types whose values are their own `identity`. Testing for them first saves a call per value."""
 
 
 def identity(value: Any) -> Any:
-    """A hashable key under which values meet exactly when they are the same as JSON, by type.
+    """Return a hashable key that is equal for two values if and only if they are equal as JSON, including their types.
 
-    Values that Python cannot confuse stand for themselves, so that the common case costs nothing. Anything that is no
-    JSON value (a model's own state, say) stands for itself, too.
+    Values that Python's equality cannot confuse are their own key, so the common case is cheap. So is anything that is
+    not a
+    JSON value, such as a model's state.
     """
     kind = type(value)
     if kind in PLAIN:
@@ -136,28 +133,28 @@ def identity(value: Any) -> Any:
 
 
 def identities(values: tuple[Any, ...]) -> tuple[Any, ...]:
-    """The `identity` of each."""
+    """Return the `identity` of each value."""
     return values if PLAIN.issuperset(map(type, values)) else tuple([identity(value) for value in values])
 
 
 def same(left: Any, right: Any) -> bool:
-    """Whether two values are the same as JSON: `true`, `1` and `1.0` are three values."""
+    """Return whether two values are equal as JSON. `true`, `1` and `1.0` are all different."""
     if type(left) is not type(right):
         return False
     return bool(identity(left) == identity(right))
 
 
 def to_json(value: Any) -> str:
-    """One line of JSON, the way it is shown and written; keys in their order, no spaces after colons and commas."""
+    """Return `value` as one line of compact JSON, preserving key order."""
     try:
         return msgspec.json.encode(value, enc_hook=_encode).decode()
     except (OverflowError, RecursionError):
         return json.dumps(thaw(value), separators=(",", ":"), ensure_ascii=False)
-    except UnicodeEncodeError:  # half of a surrogate pair, in a message that refuses it
+    except UnicodeEncodeError:  # a lone surrogate, quoted in the error message that rejects it
         return json.dumps(thaw(value), separators=(",", ":"))
 
 
 def _encode(value: Any) -> Any:
     if isinstance(value, Mapping):
         return dict(value)
-    raise NotImplementedError(f"{type(value).__name__} is no JSON value")
+    raise NotImplementedError(f"{type(value).__name__} is not a JSON value")

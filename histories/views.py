@@ -1,4 +1,4 @@
-"""A history as others want to see it: a pandas frame, an Arrow table, a table in a notebook."""
+"""Export of events to a pandas DataFrame, an Arrow table, or an HTML table for notebooks."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from .event import Event, Missing
 from .values import to_json
 
 SHOWN_MAX: Final = 200
-"""How many events a notebook shows."""
+"""The maximum number of events shown in a notebook."""
 
 _JSON: Final = ("process", "key", "value", "session", "error", "extra")
 _SHOWN: Final = ("index", "process", "kind", "action", "key", "value")
 
 
 def to_pandas(events: Iterable[Event]) -> Any:
-    """The events as a pandas frame, one row each; a missing value is None."""
+    """Return the events as a pandas DataFrame with one row per event. A missing value becomes None."""
     rows = [msgspec.structs.asdict(event) for event in events]
     for row in rows:
         row["kind"] = str(row["kind"])
@@ -30,7 +30,7 @@ def to_pandas(events: Iterable[Event]) -> Any:
 
 
 def to_arrow(events: Iterable[Event]) -> Any:
-    """The events as an Arrow table; keys, values and other JSON are its text."""
+    """Return the events as an Arrow table. Keys, values and other JSON fields are stored as JSON text."""
     rows = [msgspec.structs.asdict(event) for event in events]
     for row in rows:
         row["kind"] = str(row["kind"])
@@ -39,11 +39,11 @@ def to_arrow(events: Iterable[Event]) -> Any:
 
 
 def to_html(events: Iterable[Event]) -> str:
-    """The first events as an HTML table."""
-    all_of_them = list(events)
+    """Return the first `SHOWN_MAX` events as an HTML table."""
+    all_events = list(events)
     head = "".join(f"<th>{name}</th>" for name in _SHOWN)
-    rows = "".join(f"<tr>{_cells(event)}</tr>" for event in all_of_them[:SHOWN_MAX])
-    hidden = len(all_of_them) - SHOWN_MAX
+    rows = "".join(f"<tr>{_cells(event)}</tr>" for event in all_events[:SHOWN_MAX])
+    hidden = len(all_events) - SHOWN_MAX
     return f"<table><tr>{head}</tr>{rows}</table>" + (f"<p>{hidden} more events</p>" if hidden > 0 else "")
 
 

@@ -1,12 +1,13 @@
-"""Events as short text that people write and read, a line to each; `notation` has the histories.
+"""The short text notation for single events. `notation` applies it to whole histories.
 
     0 invoke write 7            process, kind, action, value
-    1 invoke put x: "a b"       a key stands before the value and ends in a colon
-    1 ok     put x: time=120    whatever else is said has a name: time, node, session, error, or a name of your own
-    nemesis info partition ["n1"]      # a process with a name that only informs is no client
+    1 invoke put x: "a b"       a key precedes the value and ends in a colon
+    1 ok     put x: time=120    other fields are named: time, node, session, error, or any extra field
+    nemesis info partition ["n1"]      # a named process with only info events is not a client
 
-Values are JSON; a word by itself is a string. A comment begins with `#` at the start of a word. A completion without a
-value says nothing; `null` is a value.
+Values are JSON, and a bare word is a string. A `#` at the start of a word begins a comment. A completion without a
+value
+has no result, which differs from the result `null`.
 """
 
 from __future__ import annotations
@@ -32,10 +33,10 @@ _JSON: Final = json.JSONDecoder()
 
 
 def render_event(event: Event) -> str:
-    """The line that tells this event.
+    """Return `event` as one line of the short notation.
 
     Raises:
-        UsageError: an extra field has the name of a field.
+        UsageError: An extra field has the name of a standard field.
     """
     words = [word(event.process), str(event.kind), word(event.action)]
     if event.key is not None:
@@ -48,34 +49,34 @@ def render_event(event: Event) -> str:
 
 
 def render_extra(extra: Map) -> str:
-    """What stands at the end of a line, each field after a space.
+    """Return the extra fields as `name=value` items, each preceded by a space.
 
     Raises:
-        UsageError: an extra field has the name of a field.
+        UsageError: An extra field has the name of a standard field.
     """
     if taken := sorted(_TAKEN & extra.keys()):
-        raise UsageError(f"an extra field cannot be called {taken[0]!r}: that is a field of its own")
+        raise UsageError(f"an extra field cannot be called {taken[0]!r}: the name is reserved")
     return "".join(f" {word(name)}={word(value)}" for name, value in extra.items())
 
 
 def parse_event(line: str) -> Event | None:
-    """The event of this line, None where it is blank or a comment.
+    """Parse one line. Return None if it is blank or a comment.
 
     Raises:
-        MalformedHistory: it tells no event.
+        MalformedHistory: The line is not a valid event.
     """
     words = _Words(line)
     if words.done():
         return None
     process, kind, action = words.value("process"), words.value("type"), words.value("f")
     if type(process) is not int and not isinstance(process, str):
-        raise MalformedHistory(f"{to_json(process)} is no process", field="process", hint="Use an integer or a name")
-    if not isinstance(kind, str) or kind not in _KINDS:
         raise MalformedHistory(
-            f"unknown type {to_json(kind)}", field="type", hint="It is one of invoke, ok, fail, info"
+            f"{to_json(process)} is not a valid process", field="process", hint="Use an integer or a name"
         )
+    if not isinstance(kind, str) or kind not in _KINDS:
+        raise MalformedHistory(f"unknown type {to_json(kind)}", field="type", hint="Use one of invoke, ok, fail, info")
     if not isinstance(action, str):
-        raise MalformedHistory(f"{to_json(action)} is no action", field="f", hint="Use a word, such as read")
+        raise MalformedHistory(f"{to_json(action)} is not a valid action", field="f", hint="Use a word, such as read")
     key = words.key()
     value = words.value("value") if words.has_value() else MISSING
     named = words.named()
@@ -83,66 +84,70 @@ def parse_event(line: str) -> Event | None:
 
 
 def _fields(named: dict[str, Value]) -> dict[str, Any]:
-    """The named values as fields of an event; those without a field of their own are extra."""
+    """Convert named values to `Event` fields. Unknown names go into `extra`."""
     for name, kinds in (("time", (int,)), ("node", (str,)), ("session", (int, str))):
         if type(named.get(name)) not in {*kinds, type(None)}:
-            raise MalformedHistory(f"{to_json(named[name])} is no {name}", field=name)
+            raise MalformedHistory(f"{to_json(named[name])} is not a valid {name}", field=name)
     fields: dict[str, Any] = {name: named.pop(name) for name in _NAMED if name in named}
     return {**fields, "extra": Map(named)}
 
 
 def word(value: Value) -> str:
-    """A value as one word; a string that needs no quotation marks has none."""
+    """Format `value` as one token. A string is quoted only if necessary."""
     if isinstance(value, str) and _BARE.fullmatch(value) and value not in _LITERALS:
         return value
     return to_json(value)
 
 
 def value_of(word: str) -> Value:
-    """The value that this one word tells.
+    """Parse one token as a value.
 
     Raises:
-        MalformedHistory: it tells none.
+        MalformedHistory: The token is not a valid value.
     """
     return _Words(word).value("value") if word[:1] in '"[{' else _bare(word)
 
 
 class _Words:
-    """A line, read word by word."""
+    """A tokenizer for one line."""
 
     def __init__(self, line: str) -> None:
         self._line, self._at = line, 0
 
     def done(self) -> bool:
-        """Whether nothing but space or a comment is left."""
+        """Skip whitespace, and return whether only a comment or nothing remains."""
         while self._rest(1) and self._rest(1) in " \t\r":
             self._at += 1
         return self._rest(1) in {"", "#"}
 
     def value(self, field: str) -> Value:
-        """The next word as a value."""
+        """Read the next token as a value. `field` names it in errors."""
         if self.done():
-            raise MalformedHistory("missing", field=field, hint="A line is: process kind action [key:] [value]")
+            raise MalformedHistory("missing", field=field, hint="The syntax is: process kind action [key:] [value]")
         value = self._scan()
         if not self._at_space():
-            raise MalformedHistory(f"{self._rest(20)!r} follows a value", field=field, hint="Put a space between them")
+            raise MalformedHistory(
+                f"unexpected {self._rest(20)!r} directly after a value", field=field, hint="Put a space between them"
+            )
         return value
 
     def key(self) -> Value:
-        """The next word if it ends in a colon; None, and nothing read, if it does not."""
+        """Read the next token if it is a key, which ends in a colon. Otherwise consume nothing and return None."""
         start = self._at
         if not self.done() and not _NAME.match(self._line, self._at):
             key = self._scan(ends=":")
             if self._rest(1) == ":":
                 self._at += 1
                 if key is None or not self._at_space():
-                    raise MalformedHistory("no key", field="key", hint="A key is a value, a colon and a space")
+                    raise MalformedHistory(
+                        "invalid key", field="key", hint="Write a non-null value, a colon and a space"
+                    )
                 return key
         self._at = start
         return None
 
     def has_value(self) -> bool:
-        """Whether the next word is a value, and not a name and a value."""
+        """Return whether the next token is a plain value, as opposed to `name=value`."""
         if self.done() or _NAME.match(self._line, self._at):
             return False
         start = self._at
@@ -151,7 +156,7 @@ class _Words:
         return self._line[at : at + 1] != "="
 
     def named(self) -> dict[str, Value]:
-        """All that is left: names, each with its value."""
+        """Read the rest of the line as `name=value` items."""
         found: dict[str, Value] = {}
         while not self.done():
             if match := _NAME.match(self._line, self._at):
@@ -159,7 +164,7 @@ class _Words:
             else:
                 name = self._quoted_name()
             if name in found or name in _TAKEN - set(_NAMED):
-                raise MalformedHistory(f"{name!r} is said twice", field=name)
+                raise MalformedHistory(f"{name!r} is given twice", field=name)
             found[name] = self.value(name)
         return found
 
@@ -167,14 +172,14 @@ class _Words:
         name = self._scan()
         if not isinstance(name, str) or self._rest(1) != "=":
             raise MalformedHistory(
-                f"{to_json(name)} is one value too many",
-                hint="A line is: process kind action [key:] [value] [name=value]",
+                f"unexpected extra value {to_json(name)}",
+                hint="The syntax is: process kind action [key:] [value] [name=value]",
             )
         self._at += 1
         return name
 
     def _scan(self, ends: str = "") -> Value:
-        """The value that begins here, which may be a part of a word."""
+        """Read the value at the current position, which may be only part of a token."""
         if self._rest(1) and self._rest(1) in '"[{':
             return self._scan_json()
         start = self._at
@@ -205,4 +210,6 @@ def _bare(text: str) -> Value:
     try:
         return freeze(msgspec.json.decode(text))
     except (msgspec.DecodeError, ValueError) as error:
-        raise MalformedHistory(f"{text} is no number", hint="Put a string that begins so in quotation marks") from error
+        raise MalformedHistory(
+            f"{text} is not a valid number", hint="Quote a string that starts with a digit"
+        ) from error

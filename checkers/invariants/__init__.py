@@ -1,4 +1,4 @@
-"""Checkers of invariants: what must be so of every answer, decided in one pass, with no search."""
+"""Invariant checkers, which test a rule in one pass over a history, without a search."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .echo import Echo
 from .final_sums import FinalSums
 from .grow_only import GrowOnly
 from .ids import UniqueIds
-from .invariant import Invariant
+from .invariant import Invariant, ScanResult
 from .logs import Logs
 from .long_fork import LongFork
 from .monotonic import MonotonicKeys
@@ -33,6 +33,7 @@ __all__ = [
     "MonotonicKeys",
     "Queue",
     "RangeQueries",
+    "ScanResult",
     "Set",
     "SetFull",
     "TotalQueue",
@@ -60,4 +61,4 @@ INVARIANTS: Final[Mapping[str, Callable[[], Invariant]]] = {
         WriteOrder,
     )
 }
-"""By name, how to make each checker as it is by default."""
+"""A factory for each checker with its default settings, by name."""

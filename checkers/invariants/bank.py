@@ -1,4 +1,4 @@
-"""Accounts between which money moves: none appears, none is lost."""
+"""The bank invariant: transfers between accounts conserve the total."""
 
 from __future__ import annotations
 
@@ -11,27 +11,28 @@ from ...histories.history import History
 from ...histories.values import Map, to_json
 from ...specs.objects.bank import account_name
 from ..verdict import Anomaly
-from .invariant import Beside, Invariant, Look, answered, integer, malformed, result_of
+from .invariant import Beside, Invariant, ScanResult, answered, integer, malformed, result_of
 
 TRANSFERS_MAX: Final = 6
-"""A story names no more transfers than this: the last ones."""
+"""The maximum number of transfers listed in an explanation. The latest ones are shown."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Bank(Invariant):
-    """Every read that shows all accounts shows the same total, and no balance is below zero. O(n) for balances read.
+    """Checks that every read of all accounts has the same total, and that no balance is negative. O(n) in balances read.
 
-    A read answers with an object of balances by account. Without a total, the initial state in the header gives it, else the
-    first read. Without accounts, all are those of the initial state, else those that reads and transfers name.
+    A read returns an object of balances by account. The default total comes from the header's initial state, or else
+    from the
+    first read. The default accounts are those of the initial state, or else all that appear in reads and transfers.
 
     Attributes:
-        total: what all balances add up to.
-        accounts: the names of all accounts.
-        may_be_negative: whether balances may fall below zero.
-        may_vary: whether the total may change.
-        may_grow: whether there may be accounts that are not among these; whatever they show counts for the total.
-        read: the action that shows balances.
-        transfer: the action whose argument names accounts by `from` and `to`.
+        total: The expected sum of all balances.
+        accounts: The names of all accounts.
+        may_be_negative: Whether balances may be negative.
+        may_vary: Whether the total may change.
+        may_grow: Whether accounts not in `accounts` may appear. Their balances count toward the total.
+        read: The action that returns the balances.
+        transfer: The action whose argument names accounts in `from` and `to`.
     """
 
     total: int | None = None
@@ -43,57 +44,56 @@ class Bank(Invariant):
     transfer: str = "transfer"
 
     name: ClassVar[str] = "bank"
-    rule: ClassVar[str] = (
-        "Transfers move money between accounts: the total stays, and no account pays what it does not have."
-    )
-    judges: ClassVar[str] = "answered read of balances"
+    rule: ClassVar[str] = "Transfers move money between accounts: the total is constant, and no account is overdrawn."
+    requires: ClassVar[str] = "completed read of balances"
     needs_real_time = False
-    """Each rule is about what was seen, in whatever order."""
+    """The rules depend only on the values read, not on their order."""
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
         reads = [(each, _balances(each, history)) for each in answered(history, self.read)]
         declared = self._declared(history)
         accounts = set(declared) if declared is not None else self._seen(history, reads)
         first: Operation | None = None
-        right: Operation | None = None
+        last_correct: Operation | None = None
         expected = self._expected(history)
-        whole = 0
+        full_reads = 0
         for operation, balances in reads:
-            strange = next((account for account in balances if account not in accounts), None)
-            if strange is not None and not self.may_grow:
-                headline = f"This read shows an account {to_json(strange)}, and there is none of that name:"
-                return Look(anomaly=self.breach("unexpected-account", headline, operation), judged=whole)
-            below = next((account for account, balance in balances.items() if balance < 0), None)
-            if below is not None and not self.may_be_negative:
-                headline = f"This read shows {balances[below]} in account {to_json(below)}:"
-                return Look(anomaly=self.breach("negative-balance", headline, operation), judged=whole)
+            unknown = next((account for account in balances if account not in accounts), None)
+            if unknown is not None and not self.may_grow:
+                headline = f"This read returned an unknown account {to_json(unknown)}:"
+                return ScanResult(anomaly=self.violation("unexpected-account", headline, operation), checked=full_reads)
+            negative = next((account for account, balance in balances.items() if balance < 0), None)
+            if negative is not None and not self.may_be_negative:
+                headline = (
+                    f"This read returned the negative balance {balances[negative]} for account {to_json(negative)}:"
+                )
+                return ScanResult(anomaly=self.violation("negative-balance", headline, operation), checked=full_reads)
             if not accounts <= balances.keys():
                 continue
-            whole += 1
+            full_reads += 1
             total = sum(balances.values())
             if expected is None:
                 expected, first = total, operation
             elif total != expected and not self.may_vary:
-                moves = self._transfers(history, right, operation)
-                return Look(anomaly=self._wrong(operation, total, expected, first, moves), judged=whole)
-            right = operation
-        counted = {"reads": len(reads), "reads_of_all": whole, "total": expected}
-        notes = ("the total is that of the first read",) if first is not None else ()
-        return Look(judged=whole - (first is not None), evidence=counted, notes=notes)
+                moves = self._transfers(history, last_correct, operation)
+                return ScanResult(anomaly=self._wrong(operation, total, expected, first, moves), checked=full_reads)
+            last_correct = operation
+        evidence = {"reads": len(reads), "reads_of_all": full_reads, "total": expected}
+        notes = ("the expected total is taken from the first read",) if first is not None else ()
+        return ScanResult(checked=full_reads - (first is not None), evidence=evidence, notes=notes)
 
     def _wrong(
         self, operation: Operation, total: int, expected: int, first: Operation | None, moves: Beside | None
     ) -> Anomaly:
         if first is None:
-            headline = f"This read adds up to {total}, and the total is {expected}:"
-            return self.breach("wrong-total", headline, operation, beside=moves)
-        headline = f"The first of these reads adds up to {expected}, the other to {total}:"
-        return self.breach("wrong-total", headline, first, operation, beside=moves)
+            headline = f"This read adds up to {total}, but the total must be {expected}:"
+            return self.violation("wrong-total", headline, operation, beside=moves)
+        headline = f"The first of these reads adds up to {expected}, but the second to {total}:"
+        return self.violation("wrong-total", headline, first, operation, beside=moves)
 
-    def _transfers(self, history: History, right: Operation | None, read: Operation) -> Beside | None:
-        """What moved money since the last read that was right, as far as anybody knows what came first."""
-        if not history.header.tells_real_time:
+    def _transfers(self, history: History, last_correct: Operation | None, read: Operation) -> Beside | None:
+        """Return the transfers since the last correct read, or None if there are none or real-time order is unknown."""
+        if not history.header.has_real_time:
             return None
         moves = [
             each
@@ -101,12 +101,12 @@ class Bank(Invariant):
             if each.action == self.transfer
             and each.outcome is not Kind.FAIL
             and not read.precedes(each)
-            and (right is None or not each.precedes(right))
+            and (last_correct is None or not each.precedes(last_correct))
         ]
         if not moves:
             return None
-        headline = "Money was moved since the total was right:" if right else "Money was moved before:"
-        more = f"and {len(moves) - TRANSFERS_MAX} times more" if len(moves) > TRANSFERS_MAX else ""
+        headline = "Transfers since the last correct total:" if last_correct else "Earlier transfers:"
+        more = f"and {len(moves) - TRANSFERS_MAX} more" if len(moves) > TRANSFERS_MAX else ""
         return Beside(headline, moves[-TRANSFERS_MAX:], more)
 
     def _declared(self, history: History) -> Sequence[str] | None:
@@ -128,8 +128,8 @@ class Bank(Invariant):
 
 
 def _balances(operation: Operation, history: History) -> dict[str, int]:
-    result = result_of(operation, history, "what it read")
+    result = result_of(operation, history, "balances")
     if not isinstance(result, Map):
-        hint = 'A read of a bank answers with balances by account, such as {"0":10,"1":5}'
-        raise malformed(operation, history, "does not show balances", hint=hint)
+        hint = 'A bank read returns balances by account, such as {"0":10,"1":5}'
+        raise malformed(operation, history, "did not return balances", hint=hint)
     return {account: integer(balance, operation, history, "each balance") for account, balance in result.items()}

@@ -1,4 +1,4 @@
-"""A counter: every read is a sum that the additions around it can make."""
+"""The counter invariant: every read returns a sum that the preceding and concurrent additions can produce."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, integer, moments, place_of, result_of
+from .invariant import Invariant, ScanResult, integer, moments, place_of, result_of
 
-# --- sets of integers as ranges: the sums that some of several numbers can make
+# --- sets of integers stored as ranges, used for subset sums
 
 RANGES_MAX: Final = 256
-"""More ranges than this are taken as one, from the smallest number to the largest."""
+"""A set with more ranges than this is approximated by one range from its minimum to its maximum."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ranges:
-    """A set of integers.
+    """A set of integers, stored as ranges.
 
     Attributes:
-        parts: pairs of the least and the greatest number of each range, in order and with gaps between them.
-        is_exact: False when numbers were let in that may be no such sum.
+        parts: The inclusive bounds of each range, sorted and non-adjacent.
+        is_exact: False if the set is an over-approximation.
     """
 
     parts: tuple[tuple[int, int], ...]
@@ -33,19 +33,17 @@ class Ranges:
 
     @property
     def least(self) -> int:
-        """The smallest number in it."""
         return self.parts[0][0]
 
     @property
     def greatest(self) -> int:
-        """The largest number in it."""
         return self.parts[-1][1]
 
     def __contains__(self, number: int) -> bool:
         return any(least <= number <= greatest for least, greatest in self.parts)
 
     def or_plus(self, number: int) -> Ranges:
-        """These numbers, and each of them with this one added."""
+        """Return the union of this set and this set shifted by `number`."""
         moved = ((least + number, greatest + number) for least, greatest in self.parts)
         parts = _joined(merge(self.parts, moved))
         if len(parts) > RANGES_MAX:
@@ -53,12 +51,12 @@ class Ranges:
         return Ranges(tuple(parts), self.is_exact)
 
     def plus(self, number: int) -> Ranges:
-        """Each of these numbers with this one added."""
+        """Return this set shifted by `number`."""
         return Ranges(tuple((least + number, greatest + number) for least, greatest in self.parts), self.is_exact)
 
 
 def _joined(parts: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
-    """Ranges that overlap or touch made into one; they come in order."""
+    """Merge the sorted ranges that overlap or touch."""
     joined: list[tuple[int, int]] = []
     for least, greatest in parts:
         if joined and least <= joined[-1][1] + 1:
@@ -70,17 +68,18 @@ def _joined(parts: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
 
 @dataclass(frozen=True, kw_only=True)
 class Counter(Invariant):
-    """A read is the sum of the additions that ended before it began, and of some of those that began before it ended.
+    """Checks that each read equals the sum of all additions that precede it, plus some of the concurrent or pending ones.
 
-    The additions of which only some count are those that overlap the read, and pending ones. The sums that some of them
-    make are kept as ranges of integers, as Maelstrom's counter checker does; that is exact until there are more than
-    `ranges.RANGES_MAX` of them, from where on only reads outside of all ranges are decided. This judges each read by
-    itself: that reads agree on an order is the question of linearizability. O(n log n + n p) for p clients.
+    The possible sums are stored as integer ranges, as in Maelstrom's counter checker. This is exact for up to
+    `RANGES_MAX`
+    ranges; beyond that, only reads outside the overall bounds are decided. Each read is checked on its own; whether the
+    reads
+    agree on one order is a question of linearizability. O(n log n + n p) for p clients.
 
     Attributes:
-        adds: actions that add their argument, 1 where there is none.
-        subtracts: actions that subtract it.
-        read: the action that reads the counter.
+        adds: The actions that add their argument, or 1 if they have none.
+        subtracts: The actions that subtract it.
+        read: The action that reads the counter.
     """
 
     adds: Sequence[str] = ("add", "increment")
@@ -89,67 +88,70 @@ class Counter(Invariant):
 
     name: ClassVar[str] = "counter"
     rule: ClassVar[str] = (
-        "A read counts each addition that had ended before it, none that began after it or failed, and any others or not."
+        "A read must count every addition that completed before it, and none that failed or began after it; others are optional."
     )
-    judges: ClassVar[str] = "answered read"
+    requires: ClassVar[str] = "completed read"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        judged, unsure = 0, 0
+    def scan(self, history: History) -> ScanResult:
+        checked, inexact = 0, 0
         wanted = {*self.adds, *self.subtracts, self.read}
         operations = [each for each in history.operations if each.action in wanted and self._counts(each, history)]
-        for mine in by_key(operations).values():
-            for reading in self._readings(mine, history):
-                judged += 1
+        for key_operations in by_key(operations).values():
+            for reading in self._readings(key_operations, history):
+                checked += 1
                 value, sums = self._value(reading.read, history), reading.sums()
                 if value not in sums:
-                    return Look(anomaly=self._outside(reading, value, sums, mine, history), judged=judged)
-                unsure += not sums.is_exact
-        counted = {"reads": judged, "reads_between_bounds": unsure}
-        doubt = (
-            "" if not unsure else f"too many sums are possible: {unsure} reads lie between the least and the greatest"
+                    return ScanResult(
+                        anomaly=self._outside(reading, value, sums, key_operations, history), checked=checked
+                    )
+                inexact += not sums.is_exact
+        evidence = {"reads": checked, "reads_between_bounds": inexact}
+        undecided_reason = (
+            ""
+            if not inexact
+            else f"too many sums are possible: {inexact} reads were only checked against the minimum and maximum"
         )
-        return Look(judged=judged, doubt=doubt, evidence=counted)
+        return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=evidence)
 
     def _counts(self, operation: Operation, history: History) -> bool:
         if operation.action != self.read:
             return operation.outcome is not Kind.FAIL
-        says_nothing = operation.result is None and history.header.nil_read == "unknown"
-        return operation.outcome is Kind.OK and not says_nothing
+        is_uninformative = operation.result is None and history.header.nil_read == "unknown"
+        return operation.outcome is Kind.OK and not is_uninformative
 
     def _readings(self, operations: Sequence[Operation], history: History) -> Iterator[_Reading]:
-        """Each read, when it ends, with what it may count."""
+        """Yield each read at its completion, with the additions that it must and may count."""
         certain = _start(history)
         pending = Ranges(((0, 0),))
-        under_way: dict[int, int] = {}
+        in_flight: dict[int, int] = {}
         reading: dict[int, _Reading] = {}
         for begins, operation in moments(operations):
             number = operation.invocation
             if operation.action == self.read:
                 if begins:
-                    reading[number] = _Reading(operation, certain, list(under_way.values()))
+                    reading[number] = _Reading(operation, certain, list(in_flight.values()))
                 else:
                     done = reading.pop(number)
                     done.pending = pending
                     yield done
             elif not begins:
-                certain += under_way.pop(number)
+                certain += in_flight.pop(number)
             else:
                 delta = self._delta(operation, history)
                 if operation.ended is None:
                     pending = pending.or_plus(delta)
                     continue
-                under_way[number] = delta
+                in_flight[number] = delta
                 for each in reading.values():
                     each.optional.append(delta)
 
     def _delta(self, operation: Operation, history: History) -> int:
-        amount = 1 if operation.argument is None else integer(operation.argument, operation, history, "what it adds")
+        amount = 1 if operation.argument is None else integer(operation.argument, operation, history, "its amount")
         return -amount if operation.action in self.subtracts else amount
 
     @staticmethod
     def _value(read: Operation, history: History) -> int:
-        result = result_of(read, history, "what it read")
+        result = result_of(read, history, "counter value")
         return _start(history) if result is None else integer(result, read, history, "the counter")
 
     def _outside(
@@ -158,20 +160,22 @@ class Counter(Invariant):
         read, least, greatest = reading.read, sums.least, sums.greatest
         begun = [each for each in operations if each.action != self.read and not read.precedes(each)]
         allowed = f"{least}" if least == greatest else f"{least} to {greatest}"
-        headline = f"{value} is read{place_of(read)}, where only {allowed} could be:"
+        headline = f"A read{place_of(read)} returned {value}, but must return {allowed}:"
         if least < value < greatest:
-            return self.breach("impossible-sum", f"{value} is read{place_of(read)}, and no sum is that:", *begun, read)
+            return self.violation(
+                "impossible-sum", f"A read{place_of(read)} returned {value}, which is not a possible sum:", *begun, read
+            )
         sign = 1 if value < least else -1
         needed = _enough(
             [(sign * self._delta(each, history), each) for each in begun if each.precedes(read)],
             sign * (value - _start(history)),
         )
-        return self.breach("too-low" if sign == 1 else "too-high", headline, *needed, read)
+        return self.violation("too-low" if sign == 1 else "too-high", headline, *needed, read)
 
 
 @dataclass(slots=True)
 class _Reading:
-    """A read, the sum of what it must count, what it may count, and the sums of what is pending."""
+    """A read, with the sum that it must count, the concurrent additions, and the possible sums of pending ones."""
 
     read: Operation
     certain: int
@@ -179,7 +183,7 @@ class _Reading:
     pending: Ranges = field(default_factory=lambda: Ranges(((0, 0),)))
 
     def sums(self) -> Ranges:
-        """What it may have read."""
+        """Return the values that the read may return."""
         sums = self.pending.plus(self.certain)
         for delta in self.optional:
             sums = sums.or_plus(delta)
@@ -192,7 +196,7 @@ def _start(history: History) -> int:
 
 
 def _enough(deltas: Sequence[tuple[int, Operation]], value: int) -> list[Operation]:
-    """As few of these as have a sum above the value, the largest first; told in the order in which they began."""
+    """Return the fewest operations whose deltas sum to more than `value`, in invocation order."""
     total, chosen = 0, []
     for delta, operation in sorted(deltas, key=lambda pair: (-pair[0], pair[1].began)):
         if total > value or delta <= 0:

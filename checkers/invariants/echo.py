@@ -1,4 +1,4 @@
-"""Servers that say what they are told."""
+"""The invariant of Maelstrom's echo workload."""
 
 from __future__ import annotations
 
@@ -7,32 +7,31 @@ from typing import ClassVar
 
 from ...histories.history import History
 from ...histories.values import Map, same, to_json
-from .invariant import Invariant, Look, answered, result_of
+from .invariant import Invariant, ScanResult, answered, result_of
 
 
 @dataclass(frozen=True, kw_only=True)
 class Echo(Invariant):
-    """Every answer repeats its request, by itself or as the `echo` of an object. O(n).
+    """Checks that every response equals its request, either directly or in the `echo` field of an object. O(n).
 
     Attributes:
-        echo: the action.
+        echo: The name of the action.
     """
 
     echo: str = "echo"
 
     name: ClassVar[str] = "echo"
-    rule: ClassVar[str] = "An echo repeats what it was told."
-    judges: ClassVar[str] = "answered echo"
+    rule: ClassVar[str] = "An echo must return its argument."
+    requires: ClassVar[str] = "completed echo"
     needs_real_time = False
-    """Each answer is about its own request."""
+    """Each response depends only on its own request."""
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
         echoes = answered(history, self.echo)
-        for judged, operation in enumerate(echoes, start=1):
-            said = result_of(operation, history, "what came back")
-            said = said["echo"] if isinstance(said, Map) and "echo" in said else said
-            if not same(said, operation.argument):
-                headline = f"{to_json(operation.argument)} comes back as {to_json(said)}:"
-                return Look(anomaly=self.breach("wrong-echo", headline, operation), judged=judged)
-        return Look(judged=len(echoes))
+        for checked, operation in enumerate(echoes, start=1):
+            echoed = result_of(operation, history, "result")
+            echoed = echoed["echo"] if isinstance(echoed, Map) and "echo" in echoed else echoed
+            if not same(echoed, operation.argument):
+                headline = f"{to_json(operation.argument)} was echoed as {to_json(echoed)}:"
+                return ScanResult(anomaly=self.violation("wrong-echo", headline, operation), checked=checked)
+        return ScanResult(checked=len(echoes))

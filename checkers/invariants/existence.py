@@ -1,4 +1,4 @@
-"""Things that exist from when somebody makes them: what is done to others is refused."""
+"""The invariant that updates to objects that were never created are rejected."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from typing import ClassVar
 from ...histories.event import Kind
 from ...histories.history import History
 from ...histories.values import Value, identity, same, to_json
-from .invariant import Invariant, Look
+from .invariant import Invariant, ScanResult
 
 
 @dataclass(frozen=True, kw_only=True)
 class RefusesUnknown(Invariant):
-    """Whoever changes a thing that nobody has tried to make is told that there is none. O(n).
+    """Checks that an update is rejected if no client had tried to create its key. O(n).
 
     Attributes:
-        makes: the actions that make the thing that is their key.
-        changes: the actions that need one.
-        refusal: what these answer when there is none.
+        makes: The actions that create the object named by their key.
+        changes: The actions that require the object to exist.
+        refusal: The result that these actions must return if it does not.
     """
 
     makes: frozenset[str]
@@ -27,24 +27,23 @@ class RefusesUnknown(Invariant):
     refusal: Value
 
     name: ClassVar[str] = "refuses-unknown"
-    rule: ClassVar[str] = "A change of what nobody has made is refused."
-    judges: ClassVar[str] = "answered change of something that nobody had tried to make"
+    rule: ClassVar[str] = "An update of a key that was never created must be rejected."
+    requires: ClassVar[str] = "completed update of a key that was never created"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
         made: dict[Hashable, int] = {}
         for operation in history.operations:
             if operation.action in self.makes:
                 made.setdefault(identity(operation.key), operation.began)
-        judged = 0
+        checked = 0
         for operation in history.operations:
             if operation.action not in self.changes or operation.outcome is not Kind.OK or operation.ended is None:
                 continue
             if made.get(identity(operation.key), operation.ended) < operation.ended:
                 continue
-            judged += 1
+            checked += 1
             if isinstance(operation.result, type(None) | str) and same(operation.result, self.refusal):
                 continue
-            headline = f"Nobody had tried to make {to_json(operation.key)} when this was answered as if it were there:"
-            return Look(anomaly=self.breach("unknown-accepted", headline, operation), judged=judged)
-        return Look(judged=judged)
+            headline = f"This update was accepted before any client tried to create {to_json(operation.key)}:"
+            return ScanResult(anomaly=self.violation("unknown-accepted", headline, operation), checked=checked)
+        return ScanResult(checked=checked)

@@ -1,4 +1,4 @@
-"""Final sums: in the end every replica of a counter has counted every addition."""
+"""The invariant of an eventually consistent counter: every replica eventually counts every addition."""
 
 from __future__ import annotations
 
@@ -9,29 +9,26 @@ from ...histories.event import Kind
 from ...histories.history import History
 from ..convergence.quiescence import Quiescence
 from .counter import Counter
-from .invariant import Look
+from .invariant import ScanResult
 
 
 @dataclass(frozen=True, kw_only=True)
 class FinalSums(Counter):
-    """What is read in the final phase is the sum of all that was added, but for additions that nobody knows the end of.
+    """Checks that each read in the final phase returns the sum of all additions. Pending additions are optional.
 
-    Earlier reads may have missed any of them. The attributes are those of `Counter`.
+    Earlier reads may miss any addition. The attributes are those of `Counter`.
     """
 
     name: ClassVar[str] = "final-sums"
-    rule: ClassVar[str] = (
-        "In the end each replica counts every addition that was acknowledged, once, and none that failed."
-    )
-    judges: ClassVar[str] = "answered final read"
+    rule: ClassVar[str] = "Each replica must eventually count every acknowledged addition once, and no failed addition."
+    requires: ClassVar[str] = "completed final read"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
         reads = [each for each in history.operations if each.action == self.read]
         updates = [each for each in history.operations if each.action in {*self.adds, *self.subtracts}]
         quiescence = Quiescence(history)
         if not any(read.outcome is Kind.OK for read in reads):
-            return Look()
-        if doubt := quiescence.restless(updates) or quiescence.unread(reads, updates):
-            return Look(doubt=doubt)
-        return super().look(history.without(read for read in reads if not quiescence.is_final(read)))
+            return ScanResult()
+        if undecided_reason := quiescence.restless(updates) or quiescence.unread(reads, updates):
+            return ScanResult(undecided_reason=undecided_reason)
+        return super().scan(history.without(read for read in reads if not quiescence.is_final(read)))

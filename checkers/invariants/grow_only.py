@@ -1,4 +1,4 @@
-"""Maps that only grow, each with its entries: linearizable or not, without a search."""
+"""Linearizability of grow-only maps, decided by cycle detection instead of a search."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from ...histories.values import Value, identity, to_json
 from ...specs.objects.grow_only_map import entry
 from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, named
+from .invariant import Invariant, ScanResult, named
 
 
 class _Step(NamedTuple):
-    """An operation on a map.
+    """An operation on a grow-only map.
 
     Attributes:
-        operation: that operation.
-        creates: the entry that it creates, if it does.
-        asks: the name of the only entry that its answer is about; None: it is about all.
-        shows: the entries in its answer.
+        operation: The operation.
+        creates: The entry that it creates, or None.
+        queries: The name of the single entry that it reads, or None if it reads all.
+        shows: The entries in its result.
     """
 
     operation: Operation
@@ -33,18 +33,18 @@ class _Step(NamedTuple):
     shows: dict[Hashable, Value]
 
     def shown(self, created: _Step) -> bool | None:
-        """Whether the answer shows what another operation creates; None where it says nothing about that."""
+        """Return whether the result contains the entry of `created`, or None if the result says nothing about it."""
         if self.creates or not created.creates or self.asks not in {None, created.creates[0]}:
             return None
         return identity(created.creates) in self.shows
 
     def comes_before(self, other: _Step) -> str:
-        """Why it has to; "" where it need not."""
+        """Return why this step must be linearized before `other`, or "" if it need not be."""
         if self.operation.precedes(other.operation):
-            return "it had ended when that began"
+            return "the first completed before the second was invoked"
         if other.shown(self):
-            return "that shows what it created"
-        return "it does not show what that created" if self.shown(other) is False else ""
+            return "the second returned the entry that the first created"
+        return "the first did not return the entry that the second created" if self.shown(other) is False else ""
 
 
 def _step(operation: Operation) -> _Step:
@@ -59,54 +59,54 @@ def _step(operation: Operation) -> _Step:
 
 @dataclass(frozen=True, kw_only=True)
 class GrowOnly(Invariant):
-    """A `GrowOnlyMap` is linearizable, where no two operations create an entry of one name. O(n^2) for n operations on a map.
+    """Checks that a `GrowOnlyMap` is linearizable. Entry names must be unique. O(n^2) for n operations on one map.
 
-    An answer says of each entry whether it was created before. So it is told what came before what, and an order explains
-    all answers exactly when that makes no circle with what ended before something else began.
+    A result shows for each entry whether it was created earlier, which orders the read relative to that creation. The
+    history is
+    linearizable if and only if these constraints and real-time order form no cycle.
     """
 
     name: ClassVar[str] = "grow-only"
-    rule: ClassVar[str] = "What was created shows from then on, and not before."
-    judges: ClassVar[str] = "get or list that was answered"
+    rule: ClassVar[str] = "An entry must be visible after it is created, and not before."
+    requires: ClassVar[str] = "completed get or list"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        judged = 0
+    def scan(self, history: History) -> ScanResult:
+        checked = 0
         for operations in by_key(named(history, ("create", "get", "list"))).values():
             steps = [_step(each) for each in operations if each.action == "create" or each.outcome is Kind.OK]
             created = {step.creates[0]: identity(step.creates) for step in steps if step.creates}
             if len(created) < sum(step.creates is not None for step in steps):
-                return Look(doubt="not applicable: two operations create an entry of the same name")
-            judged += len(steps) - len(created)
+                return ScanResult(undecided_reason="not applicable: two operations create entries with the same name")
+            checked += len(steps) - len(created)
             anomaly = self._strange(steps, set(created.values())) or self._circular(steps)
             if anomaly is not None:
-                return Look(anomaly=anomaly, judged=judged)
-        return Look(judged=judged)
+                return ScanResult(anomaly=anomaly, checked=checked)
+        return ScanResult(checked=checked)
 
     def _strange(self, steps: Sequence[_Step], created: set[Hashable]) -> Anomaly | None:
-        """An answer with an entry that nobody created."""
+        """Return an anomaly for a result with an entry that was never created."""
         for step in steps:
-            strange = next((value for shown, value in step.shows.items() if shown not in created), None)
-            if strange is not None:
-                headline = f"{to_json(strange)} is shown, and nobody created it under this key:"
-                return self.breach("unexpected-element", headline, step.operation)
+            unexpected = next((value for shown, value in step.shows.items() if shown not in created), None)
+            if unexpected is not None:
+                headline = f"{to_json(unexpected)} was returned, but was never created under this key:"
+                return self.violation("unexpected-element", headline, step.operation)
         return None
 
     def _circular(self, steps: Sequence[_Step]) -> Anomaly | None:
-        """Operations of which each has to come before the next, and the last before the first."""
-        circle = _circle(steps)
-        if not circle:
+        """Return an anomaly for a cycle of ordering constraints."""
+        cycle = _circle(steps)
+        if not cycle:
             return None
-        ties = [
-            f"event {one.operation.invocation} comes before event {other.operation.invocation}: {one.comes_before(other)}"
-            for one, other in pairwise((*circle, circle[0]))
+        edges = [
+            f"event {one.operation.invocation} must precede event {other.operation.invocation}: {one.comes_before(other)}"
+            for one, other in pairwise((*cycle, cycle[0]))
         ]
-        operations = [step.operation for step in circle]
-        return self.breach("not-linearizable", "No order explains these operations:", *operations, more=ties)
+        operations = [step.operation for step in cycle]
+        return self.violation("not-linearizable", "These operations have no valid order:", *operations, more=edges)
 
 
 def _circle(steps: Sequence[_Step]) -> Sequence[_Step]:
-    """A circle from which none can be left out; nobody where there is none."""
+    """Return a minimal cycle, or an empty sequence if there is none."""
     graph = {
         place: [other for other, earlier in enumerate(steps) if earlier is not later and earlier.comes_before(later)]
         for place, later in enumerate(steps)

@@ -1,4 +1,4 @@
-"""Identifiers that are given out: no two alike, and in order where that is claimed."""
+"""The invariant of an ID generator: IDs are unique, and optionally increasing."""
 
 from __future__ import annotations
 
@@ -12,76 +12,79 @@ from ...histories.values import identity, to_json
 from ...histories.words import render_event
 from ..grouping import by_key, by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, answered, quote, result_of, with_largest_before
+from .invariant import Invariant, ScanResult, answered, quote, result_of, with_largest_before
 
 FAULTS_MAX: Final = 6
-"""A story names no more faults than this."""
+"""The maximum number of faults listed in an explanation."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class UniqueIds(Invariant):
-    """No identifier is given out twice. O(n), or O(n log n) where order is claimed.
+    """Checks that no identifier is issued twice. O(n), or O(n log n) with an order.
 
     Attributes:
-        order: what is claimed besides: `none`; `session`, that the identifiers of a session grow; or `real-time`, that one
-            which was asked for after another was given out is larger.
-        generate: the action that asks for one.
+        order: An additional requirement: `none`; `session`, if each session's identifiers must increase; or
+            `real-time`, if an identifier requested after another was returned must be larger.
+        generate: The action that requests an identifier.
     """
 
     order: Literal["none", "session", "real-time"] = "none"
     generate: str = "generate"
 
     name: ClassVar[str] = "unique-ids"
-    rule: ClassVar[str] = "An identifier is given out once."
-    judges: ClassVar[str] = "two answered requests for an identifier"
+    rule: ClassVar[str] = "An identifier must be issued only once."
+    requires: ClassVar[str] = "pair of completed requests for an identifier"
 
     @property
     def needs_real_time(self) -> bool:
-        """It does where order is claimed."""
+        """Whether `order` requires identifiers to increase."""
         return self.order != "none"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        given = answered(history, self.generate)
-        judged = 0
-        for mine in by_key(given).values():
-            judged += len(mine) - 1
-            anomaly = self._twice(mine, history) or (None if self.order == "none" else self._backwards(mine))
+    def scan(self, history: History) -> ScanResult:
+        issued = answered(history, self.generate)
+        checked = 0
+        for key_operations in by_key(issued).values():
+            checked += len(key_operations) - 1
+            anomaly = self._twice(key_operations, history) or (
+                None if self.order == "none" else self._backwards(key_operations)
+            )
             if isinstance(anomaly, str):
-                return Look(doubt=anomaly, judged=judged)
+                return ScanResult(undecided_reason=anomaly, checked=checked)
             if anomaly is not None:
-                return Look(anomaly=anomaly, judged=judged)
-        return Look(judged=judged, evidence={"identifiers": len(given)})
+                return ScanResult(anomaly=anomaly, checked=checked)
+        return ScanResult(checked=checked, evidence={"identifiers": len(issued)})
 
-    def _twice(self, given: list[Operation], history: History) -> Anomaly | None:
+    def _twice(self, issued: list[Operation], history: History) -> Anomaly | None:
         first: dict[Any, Operation] = {}
-        for operation in given:
-            known = first.setdefault(identity(result_of(operation, history, "which identifier it got")), operation)
+        for operation in issued:
+            known = first.setdefault(identity(result_of(operation, history, "identifier")), operation)
             if known is not operation:
-                headline = f"{to_json(operation.result)} is given out twice:"
-                return self.breach("duplicate-id", headline, known, operation, more=_between(known, operation, history))
+                headline = f"{to_json(operation.result)} was issued twice:"
+                return self.violation(
+                    "duplicate-id", headline, known, operation, more=_between(known, operation, history)
+                )
         return None
 
-    def _backwards(self, given: list[Operation]) -> Anomaly | str | None:
-        """The first identifier that is smaller than one before it; why they cannot be compared, if so."""
-        kinds = {type(operation.result) for operation in given}
+    def _backwards(self, issued: list[Operation]) -> Anomaly | str | None:
+        """Return an anomaly for the first out-of-order identifier, the reason why they are not comparable, or None."""
+        kinds = {type(operation.result) for operation in issued}
         if len(kinds) > 1 or not kinds <= {int, str}:
-            return f"not applicable: identifiers have no order, such as that of {quote(given[0])}"
-        lines = by_session(given) if self.order == "session" else [given]
-        for line in lines:
-            for before, operation in with_largest_before(line, lambda each: each.result):
-                if operation.result <= before.result:  # type: ignore[operator]  # all of one kind, integers or strings
-                    headline = f"{to_json(operation.result)} is given out after {to_json(before.result)}:"
-                    return self.breach("id-out-of-order", headline, before, operation)
+            return f"not applicable: the identifiers cannot be ordered, as in {quote(issued[0])}"
+        sequences = by_session(issued) if self.order == "session" else [issued]
+        for sequence in sequences:
+            for before, operation in with_largest_before(sequence, lambda each: each.result):
+                if operation.result <= before.result:  # type: ignore[operator]  # all integers or all strings
+                    headline = f"{to_json(operation.result)} was issued after {to_json(before.result)}:"
+                    return self.violation("id-out-of-order", headline, before, operation)
         return None
 
 
 def _between(one: Operation, other: Operation, history: History) -> Iterator[str]:
-    """The faults from when the first was asked for until the second was given out, if there are any."""
+    """Yield lines that list the faults between the invocation of `one` and the completion of `other`."""
     first, last = one.invocation, other.completion or other.invocation
     faults = [event for event in history.nemesis() if first < event.index < last]
     if faults:
-        yield "Between them:"
+        yield "Faults between them:"
         yield from (f"  event {event.index}, {render_event(event)}" for event in faults[:FAULTS_MAX])
     if len(faults) > FAULTS_MAX:
         yield f"  and {len(faults) - FAULTS_MAX} more"

@@ -1,7 +1,9 @@
-"""What checkers of invariants share: rules that one pass over a history decides, with no search.
+"""The base class and helpers of invariant checkers, which decide a rule in one pass over a history.
 
-Each checker states its rule and its cost; n is the number of events. A pending operation may have taken effect at any time
-after its invocation, or never; a failed one has not. A checker refutes only what no such choice explains.
+Each checker documents its rule and its cost, where n is the number of events. A pending operation may take effect at
+any time
+after its invocation, or never; a failed one has no effect. A checker refutes a history only if no such choice explains
+it.
 """
 
 from __future__ import annotations
@@ -11,6 +13,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Final
 
+from ...aliases import renamed_fields
 from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
@@ -19,108 +22,148 @@ from ..minimal import minimal_history, with_the_world
 from ..verdict import Anomaly, Undecided, Verdict, conclude
 
 REDUCED_MAX: Final = 200
-"""The history of an anomaly of more operations is not made minimal: that takes time in their square.
+"""An anomaly with more operations than this is not shrunk, because shrinking takes quadratic time.
 
-Nor does it get more than these to say where what it shows came from: nobody would read them.
+It also limits the source operations added to a counterexample, to keep it readable.
 """
 
 QUOTED_MAX: Final = 12
-"""A story quotes no more operations than this: the first ones, and the last."""
+"""The maximum number of operations listed in an explanation. The first ones and the last are shown."""
 
 
+@renamed_fields(doubt="undecided_reason", judged="checked")
 @dataclass(frozen=True, kw_only=True)
-class Look:
-    """What one pass over a history found.
+class ScanResult:
+    """The result of `Invariant.scan`.
 
     Attributes:
-        anomaly: the first breach of the rule, if there is one.
-        doubt: why nobody knows, if so.
-        judged: how many observations could have been a breach; where there is none, the verdict is vacuous.
-        evidence: counts.
-        notes: what a reader must know.
+        anomaly: The first violation of the rule, or None.
+        undecided_reason: Why the rule could not be decided, or an empty string.
+        checked: The number of observations that could have violated the rule. If it is 0, the verdict is vacuous.
+        evidence: Counts to include in the verdict.
+        notes: Remarks for the user.
     """
 
     anomaly: Anomaly | None = None
-    doubt: str = ""
-    judged: int = 0
+    undecided_reason: str = ""
+    checked: int = 0
     evidence: Mapping[str, Any] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
 
 
+Look = ScanResult
+
+_RENAMED_MEMBERS: Final = {"look": "scan", "breach": "violation", "judges": "requires"}
+"""The members of `Invariant` that were renamed, as old name to new name."""
+
+
 class Invariant(ABC):
-    """A checker that needs no search.
+    """The base class of checkers that need no search. A subclass sets the attributes below and implements `scan`.
+
+    The earlier names `look`, `breach` and `judges` are aliases of `scan`, `violation` and `requires`. A subclass may
+    define or override either name.
 
     Attributes:
-        name: of the checker, in kebab case.
-        rule: what it holds histories to; stories end with it.
-        judges: what a history must have for it to judge anything.
+        name: The checker's name, in kebab case.
+        rule: The invariant as one sentence. It is the last line of each explanation.
+        requires: What a history must contain for the check to be non-vacuous, such as "completed read".
     """
 
     name: ClassVar[str]
     rule: ClassVar[str]
+    requires: ClassVar[str]
     judges: ClassVar[str]
+
+    def __init_subclass__(cls, **kwargs: Any) -> None:
+        """Give each renamed member that the subclass defines or inherits from a mixin both of its names."""
+        super().__init_subclass__(**kwargs)
+        for old, new in _RENAMED_MEMBERS.items():
+            members = next((vars(base) for base in cls.__mro__ if old in vars(base) or new in vars(base)), {})
+            for name, alias in ((old, new), (new, old)):
+                if name in members and alias not in members:
+                    setattr(cls, alias, members[name])
 
     @property
     def needs_real_time(self) -> bool:
-        """Whether the rule speaks of what came first."""
+        """Whether the rule depends on real-time order."""
         return True
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict; the same for the same history, everywhere.
+        """Check `history` and return the verdict, which is deterministic.
 
         Raises:
-            MalformedHistory: an operation does not say what an operation of its action says.
+            MalformedHistory: An operation's argument or result does not have the form that its action requires.
         """
-        about: dict[str, Any] = {"checker": self.name, "method": "one pass", "notes": history.remarks}
-        if self.needs_real_time and not history.header.tells_real_time:
+        details: dict[str, Any] = {"checker": self.name, "method": "one pass", "notes": history.remarks}
+        if self.needs_real_time and not history.header.has_real_time:
             reason = (
-                "not applicable: the times come from several clocks of unknown error, so nobody knows what came first"
+                "not applicable: real-time order is unknown, because the times come from several clocks of unknown skew"
             )
-            return Undecided(reason, **about)
-        look = self.look(history)
-        about |= {
+            return Undecided(reason, **details)
+        result = self.scan(history)
+        details |= {
             "operations": len(history.pairing),
-            "evidence": {"judged": look.judged, **look.evidence},
-            "notes": (*history.remarks, *look.notes),
+            "evidence": {"judged": result.checked, **result.evidence},
+            "notes": (*history.remarks, *result.notes),
         }
-        anomaly = None if look.anomaly is None else self._minimal(history, look.anomaly)
-        vacuous = "" if look.judged else f"nothing was proven: the history has no {self.judges}"
-        return conclude(anomaly, doubt=look.doubt, vacuous=vacuous, **about)
+        anomaly = None if result.anomaly is None else self._minimal(history, result.anomaly)
+        vacuous = "" if result.checked else f"nothing was proven: the history has no {self.requires}"
+        return conclude(anomaly, doubt=result.undecided_reason, vacuous=vacuous, **details)
 
     @abstractmethod
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
+        """Make one pass over `history`, and return the first violation or the evidence that there is none."""
+
+    def look(self, history: History) -> ScanResult:
+        """Call `scan`, of which this is an alias."""
+        return self.scan(history)
 
     def shows(self, history: History, kind: str) -> bool:
-        """Whether the history has an anomaly of that kind."""
-        found = self.look(history).anomaly
+        """Return whether `history` has an anomaly of the given kind."""
+        found = self.scan(history).anomaly
         return found is not None and found.kind == kind
 
     def _minimal(self, history: History, anomaly: Anomaly) -> Anomaly:
-        """The anomaly, with the fewest of its operations that show it by themselves."""
+        """Return `anomaly` with a minimal subhistory that still has an anomaly of its kind."""
 
         def fails(smaller: History) -> bool:
             return self.shows(smaller, anomaly.kind)
 
-        shown = [each for each in anomaly.operations if each not in anomaly.beside]
-        parts = (history.only(shown), with_the_world(history, shown))  # what has to be in the end needs its phases
+        essential = [each for each in anomaly.operations if each not in anomaly.beside]
+        parts = (
+            history.only(essential),
+            with_the_world(history, essential),
+        )  # rules about final reads need the phase events
         excerpt = next(filter(fails, parts), None)
         if excerpt is None:
             return anomaly
         if len(anomaly.operations) <= REDUCED_MAX:
             excerpt = minimal_history(excerpt, fails)
         sources = tuple(self.sources(history, excerpt.operations))
-        told = history.only((*excerpt.operations, *anomaly.beside, *(sources if len(sources) <= REDUCED_MAX else ())))
-        return replace(anomaly, history=told if fails(told) else excerpt)
+        with_context = history.only(
+            (*excerpt.operations, *anomaly.beside, *(sources if len(sources) <= REDUCED_MAX else ()))
+        )
+        return replace(anomaly, history=with_context if fails(with_context) else excerpt)
 
     def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:  # noqa: ARG002
-        """Who brought in what these operations show: without them each of these things would seem to come from nowhere."""
+        """Return the operations that wrote the values that `operations` observed.
+
+        They are added to a counterexample, so that its values do not seem to come from nowhere.
+        """
         return ()
 
-    def breach(
+    def violation(
         self, kind: str, headline: str, *operations: Operation, beside: Beside | None = None, more: Iterable[str] = ()
     ) -> Anomaly:
-        """An anomaly that is told by its operations, and by those beside them that explain it."""
+        """Return an anomaly whose explanation lists `operations`.
+
+        Args:
+            kind: The anomaly's kind.
+            headline: The first line of the explanation.
+            *operations: The operations that violate the rule.
+            beside: Related operations that help to explain the violation.
+            more: Further lines, placed before the rule.
+        """
         quoted = [f"  {quote(operation)}" for operation in operations]
         if len(quoted) > QUOTED_MAX:
             quoted[QUOTED_MAX - 1 : -1] = [f"  and {len(quoted) - QUOTED_MAX} more"]
@@ -133,17 +176,25 @@ class Invariant(ABC):
             beside=tuple(each for each in others if each.invocation not in known),
         )
 
+    breach = violation
+
 
 @dataclass(frozen=True)
 class Beside:
-    """Operations that explain an anomaly, though it does not rest on them: what is said of them, and of those left out."""
+    """Operations that help to explain an anomaly but are not needed to prove it.
+
+    Attributes:
+        headline: The line that introduces them.
+        operations: The operations.
+        more: A final line about any that were omitted.
+    """
 
     headline: str
     operations: Sequence[Operation]
     more: str = ""
 
     def story(self) -> Iterator[str]:
-        """The lines that tell them."""
+        """Yield the lines for an explanation."""
         yield self.headline
         yield from (f"  {quote(operation)}" for operation in self.operations)
         if self.more:
@@ -151,29 +202,29 @@ class Beside:
 
 
 def quote(operation: Operation) -> str:
-    """An operation with the events that it is made of, so that a reader sees what came first."""
+    """Format an operation with its event indices, which show the order of operations."""
     until = f" to {operation.completion}" if operation.completion is not None else ""
     return f"event{'s' if until else ''} {operation.invocation}{until}, {operation}"
 
 
 def named(history: History, actions: Collection[str]) -> list[Operation]:
-    """The operations of these actions that may have taken effect."""
+    """Return the operations with one of `actions` that did not fail, and so may have taken effect."""
     return [each for each in history.operations if each.action in actions and each.outcome is not Kind.FAIL]
 
 
 def answered(history: History, *actions: str) -> list[Operation]:
-    """The operations of these actions that were answered."""
+    """Return the operations with one of `actions` that completed with ok."""
     return [each for each in history.operations if each.action in actions and each.outcome is Kind.OK]
 
 
 def ended(operation: Operation) -> int:
-    """When an operation that was answered ended."""
-    assert operation.ended is not None, "it was answered"
+    """Return the real-time position of the completion of an operation that is not pending."""
+    assert operation.ended is not None, "the operation completed"
     return operation.ended
 
 
 def refused(history: History, actions: Collection[str], read: Operation, value: Value) -> Beside | None:
-    """Who asked for what was read, and was refused, although it may have taken effect."""
+    """Return the failed operations that tried to write the `value` that `read` observed, or None."""
     failed = [
         each
         for each in history.operations
@@ -182,46 +233,46 @@ def refused(history: History, actions: Collection[str], read: Operation, value: 
         and identity((each.key, None if isinstance(each.argument, Missing) else each.argument))
         == identity((read.key, value))
     ]
-    return Beside("It was asked for, and failed:", failed[:QUOTED_MAX]) if failed else None
+    return Beside("These operations tried to add it, but failed:", failed[:QUOTED_MAX]) if failed else None
 
 
 def place_of(operation: Operation) -> str:
-    """` of "x"`, or nothing where there is only one object."""
+    """Return ` of "x"` for an operation on key x, or an empty string if it has no key."""
     return "" if operation.key is None else f" of {to_json(operation.key)}"
 
 
 def result_of(operation: Operation, history: History, what: str) -> Value:
-    """What an answered operation answered.
+    """Return the result of a completed operation. `what` names the result in the error.
 
     Raises:
-        MalformedHistory: it does not say.
+        MalformedHistory: The operation has no result.
     """
     if isinstance(operation.result, Missing):
-        raise malformed(operation, history, f"does not say {what}")
+        raise malformed(operation, history, f"returned no {what}")
     return operation.result
 
 
 def integer(value: Value | Missing, operation: Operation, history: History, what: str) -> int:
-    """A value that has to be an integer.
+    """Return `value`, which must be an integer.
 
     Raises:
-        MalformedHistory: it is none.
+        MalformedHistory: It is not an integer.
     """
     if type(value) is not int:
-        raise malformed(operation, history, f"does not give {what} as an integer")
+        raise malformed(operation, history, f"must have an integer as {what}")
     return value
 
 
 def malformed(operation: Operation, history: History, why: str, *, hint: str = "") -> MalformedHistory:
-    """The complaint about an operation, with its place."""
+    """Return the error for a malformed operation, with its location."""
     at = operation.invocation if operation.completion is None else operation.completion
     return MalformedHistory(f"{operation} {why}", field="value", hint=hint, **history.where(at))
 
 
 def moments(operations: Sequence[Operation]) -> Iterator[tuple[bool, Operation]]:
-    """Each beginning (True) and end (False) of these operations in real-time order, in O(n log n).
+    """Yield (True, operation) for each invocation and (False, operation) for each completion, in real-time order.
 
-    Where one ends as another begins, the beginning comes first: neither precedes the other.
+    On a tie the invocation comes first, so the two operations are concurrent. O(n log n).
     """
     places = [(operation.began, 0, number) for number, operation in enumerate(operations)]
     places += [(each.ended, 1, number) for number, each in enumerate(operations) if each.ended is not None]
@@ -232,7 +283,7 @@ def moments(operations: Sequence[Operation]) -> Iterator[tuple[bool, Operation]]
 def with_largest_before(
     operations: Sequence[Operation], size: Callable[[Operation], Any]
 ) -> Iterator[tuple[Operation, Operation]]:
-    """Pairs of the largest operation that had ended when another began, and that other one. O(n log n)."""
+    """Yield (largest, operation) for each operation, where `largest` is the largest that precedes it. O(n log n)."""
     largest: Operation | None = None
     for begins, operation in moments(operations):
         if not begins:

@@ -1,11 +1,11 @@
-"""What clients sent to logs and polled from them, as Jepsen's workload for Kafka records it.
+"""Parsing of the sends and polls in a history of Jepsen's Kafka workload.
 
-    ["send", key, value]                  asked for
-    ["send", key, [offset, value]]        answered; the offset may be null
-    ["poll"]                              asked for
-    ["poll", {key: [[offset, value], ...], ...}]    answered
+    ["send", key, value]                            invocation
+    ["send", key, [offset, value]]                  completion; the offset may be null
+    ["poll"]                                        invocation
+    ["poll", {key: [[offset, value], ...], ...}]    completion
 
-An operation is an array of such steps. Keys of logs are strings; a number stands for its text.
+An operation is an array of such steps. Log keys are strings, and a numeric key is converted to its text.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .invariant import malformed
 
 
 class Produced(NamedTuple):
-    """A value on its way to a log; the offset is None where nobody knows it."""
+    """A value sent to a log. The offset is None if it is unknown."""
 
     key: str
     value: Value
@@ -31,7 +31,7 @@ class Produced(NamedTuple):
 
 
 class Polled(NamedTuple):
-    """A value that came out of a log."""
+    """A value polled from a log."""
 
     key: str
     value: Value
@@ -40,7 +40,7 @@ class Polled(NamedTuple):
 
 
 class LogTransaction(NamedTuple):
-    """An operation, with what it sent and polled in its order."""
+    """An operation with its sent and polled values, in order."""
 
     operation: Operation
     sent: Sequence[Produced]
@@ -49,18 +49,18 @@ class LogTransaction(NamedTuple):
 
 @dataclass(slots=True)
 class TopicLog:
-    """All that is known of one log.
+    """Everything that the history reveals about one log.
 
     Attributes:
-        key: its name.
-        at: by offset, each value that was found there, with who found it.
-        offsets: by value, each offset where it was found, with who found it.
-        attempts: by value, who may have sent it.
-        aborted: by value, who certainly has not, though it tried.
-        polled: by value, the first poll that showed it.
-        rank: by offset, its number among the offsets that are known; `settle` counts them.
-        in_order: these offsets.
-        highest: the poll that came furthest.
+        key: The log's name.
+        at: For each offset, the values observed there and the first observation of each.
+        offsets: For each value, the offsets at which it was observed and the first observation of each.
+        attempts: For each value, the sends that may have taken effect.
+        aborted: For each value, the first failed send.
+        polled: For each value, the first poll that returned it.
+        rank: Each known offset's position among the known offsets; set by `rank_offsets`.
+        in_order: The known offsets, sorted.
+        highest: The polled value with the highest offset.
     """
 
     key: str
@@ -74,20 +74,20 @@ class TopicLog:
     highest: Polled | None = None
 
     def take(self, found: Produced | Polled) -> None:
-        """Take in a value whose offset is known."""
+        """Record an observation, if its offset is known."""
         if found.offset is not None:
             name = identity(found.value)
             self.at.setdefault(found.offset, {}).setdefault(name, found)
             self.offsets.setdefault(name, {}).setdefault(found.offset, found)
 
     def settle(self) -> None:
-        """Number the offsets: those that nobody knows of hold nothing that a client could see."""
+        """Rank the known offsets. An offset that was never observed holds nothing that a client could see."""
         self.in_order = sorted(self.at)
         self.rank = {offset: number for number, offset in enumerate(self.in_order)}
 
 
 class Breach(NamedTuple):
-    """An anomaly of logs: its kind, what to say of it, and the operations that show it."""
+    """A log anomaly: its kind, the first line of its explanation, and the operations involved."""
 
     kind: str
     headline: str
@@ -95,10 +95,10 @@ class Breach(NamedTuple):
 
 
 def transactions(history: History) -> Iterator[LogTransaction]:
-    """Every operation that sends or polls.
+    """Yield each operation that sends or polls.
 
     Raises:
-        MalformedHistory: a step is no such step.
+        MalformedHistory: A step is malformed.
     """
     for operation in history.operations:
         argument = operation.argument
@@ -109,16 +109,16 @@ def transactions(history: History) -> Iterator[LogTransaction]:
 
 
 def _transaction(operation: Operation, history: History) -> LogTransaction:
-    asked = operation.argument if isinstance(operation.argument, tuple) else ()
-    told = operation.result if operation.outcome is Kind.OK else asked
-    if isinstance(told, Missing):
-        told = asked
-    if not isinstance(told, tuple) or len(told) != len(asked):
+    requests = operation.argument if isinstance(operation.argument, tuple) else ()
+    responses = operation.result if operation.outcome is Kind.OK else requests
+    if isinstance(responses, Missing):
+        responses = requests
+    if not isinstance(responses, tuple) or len(responses) != len(requests):
         raise _no_steps(operation, history)
     sent: list[Produced] = []
     polled: list[Polled] = []
-    for question, answer in zip(asked, told, strict=True):
-        match question, answer:
+    for request, response in zip(requests, responses, strict=True):
+        match request, response:
             case ("send", key, value), ("send", again, found) if same(key, again):
                 sent.append(Produced(name_of(key), value, _offset(value, found, operation, history), operation))
             case ("poll", *_), ("poll",):
@@ -135,12 +135,12 @@ def _transaction(operation: Operation, history: History) -> LogTransaction:
 
 
 def name_of(key: Value) -> str:
-    """A log by its name: a number in one place is its text in another, since objects have texts as keys."""
+    """Return a log's name as a string, because a numeric key becomes a string when used as a JSON object key."""
     return key if isinstance(key, str) else to_json(key)
 
 
 def _offset(value: Value, found: Value, operation: Operation, history: History) -> int | None:
-    """The offset in an answer, None where it only repeats the value."""
+    """Return the offset in a send's response, or None if it has none."""
     if same(value, found):
         return None
     match found:
@@ -165,14 +165,14 @@ def _polled(key: str, pair: Value, operation: Operation, history: History) -> Po
 
 
 def _no_steps(operation: Operation, history: History) -> MalformedHistory:
-    hint = 'It answers ["send",key,value] with ["send",key,[offset,value]], and ["poll"] with ["poll",{key:[[offset,value],...]}]'
-    return malformed(operation, history, "does not tell what it sent and polled", hint=hint)
+    hint = '["send",key,value] must return ["send",key,[offset,value]], and ["poll"] must return ["poll",{key:[[offset,value],...]}]'
+    return malformed(operation, history, "has a malformed send or poll result", hint=hint)
 
 
-def logs_of(told: Sequence[LogTransaction]) -> dict[str, TopicLog]:
-    """All that these transactions tell of each log."""
+def logs_of(txns: Sequence[LogTransaction]) -> dict[str, TopicLog]:
+    """Return the observations of the transactions `txns`, by log."""
     logs: dict[str, TopicLog] = {}
-    for transaction in told:
+    for transaction in txns:
         failed = transaction.operation.outcome is Kind.FAIL
         for sent in transaction.sent:
             log, name = logs.setdefault(sent.key, TopicLog(sent.key)), identity(sent.value)

@@ -1,4 +1,4 @@
-"""Logs with offsets, such as Kafka's: what is sent stays where it was put, and consumers see all of it in order."""
+"""Invariants of Kafka-style logs: a sent value keeps its offset, and consumers see every value in order."""
 
 from __future__ import annotations
 
@@ -12,90 +12,90 @@ from ...histories.event import Kind, Operation, Process
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..verdict import Anomaly
-from .invariant import Invariant, Look
+from .invariant import Invariant, ScanResult
 from .log_records import Breach, LogTransaction, Polled, Produced, TopicLog, logs_of, transactions
 
 KINDS: Final[Mapping[str, str]] = {
     "inconsistent-offsets": "one offset holds two values",
-    "aborted-read": "a poll shows what only a failed operation had sent",
-    "thin-air-read": "a poll shows what nobody had sent",
-    "precommitted-read": "a transaction polls what it sends itself",
-    "lost-write": "what was sent is below what was polled, and was never polled",
-    "duplicate": "a value is at more offsets than it was sent to",
-    "int-poll-skip": "the polls of one transaction leave out an offset",
-    "int-nonmonotonic-poll": "the polls of one transaction go back",
-    "int-nonmonotonic-send": "what one transaction sends comes to lie in another order",
-    "poll-skip": "a process polls, and its next poll leaves out an offset",
-    "nonmonotonic-poll": "a process polls, and its next poll goes back",
-    "nonmonotonic-send": "a process sends, and what it sends next comes to lie before it",
-    "unseen": "what was sent was never polled by the end",
+    "aborted-read": "a poll returns a value that only a failed operation sent",
+    "thin-air-read": "a poll returns a value that was never sent",
+    "precommitted-read": "a transaction polls a value that it sends itself",
+    "lost-write": "a sent value was never polled, although a higher offset was",
+    "duplicate": "a value is at more offsets than the number of times it was sent",
+    "int-poll-skip": "the polls of one transaction skip an offset",
+    "int-nonmonotonic-poll": "the polls of one transaction go backward",
+    "int-nonmonotonic-send": "the sends of one transaction get offsets in another order",
+    "poll-skip": "consecutive polls of one process skip an offset",
+    "nonmonotonic-poll": "consecutive polls of one process go backward",
+    "nonmonotonic-send": "consecutive sends of one process get offsets in another order",
+    "unseen": "a sent value was not polled by the end of the history",
 }
-"""The anomalies of logs, in the order in which a verdict picks one."""
+"""The kinds of log anomalies with their descriptions, in order of reporting priority."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Logs(Invariant):
-    """None of the anomalies of Jepsen's Kafka workload, as KINDS has them in words. O(n log n) for values sent and polled.
+    """Checks for the anomalies of Jepsen's Kafka workload (see `KINDS`). O(n log n) in values sent and polled.
 
-    Offsets need not follow each other: what is skipped is an offset that is known to hold a value. Between two polls of one
-    process, `assign`, `subscribe`, a poll that failed and a rebalance (a field `rebalance-log`) excuse what follows. Of a
-    pending transaction all sends count as acknowledged once one of them was polled; none of its offsets is known.
+    Offsets need not be consecutive: only an offset that is known to hold a value can be skipped. A process's position
+    may jump
+    after `assign`, `subscribe`, a failed poll or a rebalance (the field `rebalance-log`). The offsets of a pending
+    transaction
+    are unknown, and all of its sends count as acknowledged once one of them is polled.
 
     Attributes:
-        allowed: kinds that are no breach: `unseen` by default, since a consumer may not have come so far yet.
+        allowed: The anomaly kinds that are not violations. The default is `unseen`, since a consumer may still be
+            behind.
     """
 
     allowed: Collection[str] = frozenset({"unseen"})
 
     name: ClassVar[str] = "logs"
-    rule: ClassVar[str] = (
-        "A value that was sent is at one offset for good, and consumers are shown all offsets in their order."
-    )
-    judges: ClassVar[str] = "value that was polled"
+    rule: ClassVar[str] = "A sent value must keep one offset, and consumers must see all offsets in order."
+    requires: ClassVar[str] = "polled value"
     needs_real_time = False
-    """What a process did in turn is all that it asks."""
+    """The rules depend only on the order within each process."""
 
     def __post_init__(self) -> None:
         unknown = sorted(set(self.allowed) - set(KINDS))
         if unknown:
-            raise UsageError(f"there is no anomaly {unknown[0]!r} of logs; there are {', '.join(KINDS)}")
+            raise UsageError(f"unknown log anomaly {unknown[0]!r}; use one of {', '.join(KINDS)}")
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        told = list(transactions(history))
-        found, counts = self._found(history, told)
+    def scan(self, history: History) -> ScanResult:
+        txns = list(transactions(history))
+        found, counts = self._found(history, txns)
         forbidden = [kind for kind in KINDS if kind in found and kind not in self.allowed]
-        judged = sum(len(transaction.polled) for transaction in told)
-        sent = sum(len(transaction.sent) for transaction in told)
+        checked = sum(len(transaction.polled) for transaction in txns)
+        sent = sum(len(transaction.sent) for transaction in txns)
         evidence = {"sent": sent, **{kind: counts[kind] for kind in KINDS if counts[kind]}}
-        return Look(anomaly=found[forbidden[0]] if forbidden else None, judged=judged, evidence=evidence)
+        return ScanResult(anomaly=found[forbidden[0]] if forbidden else None, checked=checked, evidence=evidence)
 
     def shows(self, history: History, kind: str) -> bool:
-        """Whether the history has an anomaly of that kind, be there others or not."""
+        """Return whether `history` has an anomaly of the given kind, even if it also has others."""
         return kind in self._found(history, list(transactions(history)))[0]
 
-    def _found(self, history: History, told: Sequence[LogTransaction]) -> tuple[dict[str, Anomaly], Counter[str]]:
-        """The first anomaly of each kind, and how many there are."""
-        logs = logs_of(told)
+    def _found(self, history: History, txns: Sequence[LogTransaction]) -> tuple[dict[str, Anomaly], Counter[str]]:
+        """Return the first anomaly of each kind, and the count of each kind."""
+        logs = logs_of(txns)
         found: dict[str, Anomaly] = {}
         counts: Counter[str] = Counter()
         kinds = (
             _of_offsets(logs),
-            _of_values(told, logs),
-            _of_losses(told, logs),
-            breaches_of_order(history, told, logs),
+            _of_values(txns, logs),
+            _of_losses(txns, logs),
+            breaches_of_order(history, txns, logs),
         )
-        for breaches in kinds:
-            for kind, headline, operations in breaches:
+        for violations in kinds:
+            for kind, headline, operations in violations:
                 counts[kind] += 1
                 if kind not in found:
                     unique = {each.invocation: each for each in operations}
-                    found[kind] = self.breach(kind, headline, *(unique[number] for number in sorted(unique)))
+                    found[kind] = self.violation(kind, headline, *(unique[number] for number in sorted(unique)))
         return found, counts
 
 
 def _of_offsets(logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
-    """Offsets with two values, values with too many offsets."""
+    """Yield the offsets with two values, and the values with too many offsets."""
     for log in logs.values():
         for offset, values in log.at.items():
             if len(values) > 1:
@@ -107,33 +107,33 @@ def _of_offsets(logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
             if len(offsets) > max(1, len(sent)):
                 shown = list(offsets.values())
                 places = ", ".join(map(str, sorted(offsets)))
-                headline = f"{to_json(shown[0].value)} of {log.key} is at the offsets {places}:"
+                headline = f"{to_json(shown[0].value)} of {log.key} is at offsets {places}:"
                 yield Breach("duplicate", headline, [each.by for each in (*sent, *shown)])
 
 
-def _of_values(told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
-    """Values that were polled, and not sent, or not yet."""
+def _of_values(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
+    """Yield the polled values that were never sent, or not committed yet."""
     for log in logs.values():
         for name, polled in log.polled.items():
             if name in log.attempts:
                 continue
             value, aborted = to_json(polled.value), log.aborted.get(name)
             if aborted is None:
-                yield Breach("thin-air-read", f"{value} is polled from {log.key}, and nobody sent it:", (polled.by,))
+                yield Breach("thin-air-read", f"{value} was polled from {log.key}, but never sent:", (polled.by,))
             else:
-                headline = f"{value} is polled from {log.key}, and the operation that sent it failed:"
+                headline = f"{value} was polled from {log.key}, but the operation that sent it failed:"
                 yield Breach("aborted-read", headline, (aborted.by, polled.by))
-    for transaction in told:
-        mine = {(sent.key, identity(sent.value)) for sent in transaction.sent}
-        for polled in transaction.polled if mine else ():
-            if (polled.key, identity(polled.value)) in mine:
-                headline = f"{to_json(polled.value)} is polled from {polled.key} by the transaction that sends it:"
+    for transaction in txns:
+        own_sends = {(sent.key, identity(sent.value)) for sent in transaction.sent}
+        for polled in transaction.polled if own_sends else ():
+            if (polled.key, identity(polled.value)) in own_sends:
+                headline = f"{to_json(polled.value)} was polled from {polled.key} by the transaction that sent it:"
                 yield Breach("precommitted-read", headline, (polled.by,))
 
 
-def _of_losses(told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
-    """What was sent and never polled: lost, where something that lies above it was polled."""
-    for transaction in told:
+def _of_losses(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
+    """Yield the sent values that were never polled. Such a value is lost if a higher offset was polled."""
+    for transaction in txns:
         if transaction.operation.outcome is Kind.FAIL:
             continue
         above: dict[str, Polled] = {}
@@ -147,33 +147,33 @@ def _of_losses(told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> 
             beyond = top if is_below else above.get(sent.key)
             if beyond is not None:
                 headline = (
-                    f"{to_json(sent.value)} was sent to {sent.key} and never polled, though offset {beyond.offset}, "
-                    "which lies above it, was:"
+                    f"{to_json(sent.value)} was sent to {sent.key} and never polled, although the higher offset "
+                    f"{beyond.offset} was:"
                 )
                 yield Breach("lost-write", headline, (sent.by, beyond.by))
             elif transaction.operation.outcome is Kind.OK:
-                yield Breach("unseen", f"{to_json(sent.value)} was sent to {sent.key}, and never polled:", (sent.by,))
+                yield Breach("unseen", f"{to_json(sent.value)} was sent to {sent.key} and never polled:", (sent.by,))
 
 
-# --- whether each process sends and polls in the order of offsets, leaving out none
+# --- the order of each process's sends and polls
 
 MOVES: Final = frozenset({"assign", "subscribe", "crash"})
-"""Actions after which a consumer may stand anywhere."""
+"""The actions after which a consumer may be at any offset."""
 
 
 @dataclass(slots=True)
 class _Client:
-    """What a process last sent to each log, and last polled from it."""
+    """The last value that a process sent to each log, and the last that it polled from each."""
 
     sent: dict[str, Produced] = field(default_factory=dict)
     polled: dict[str, Polled] = field(default_factory=dict)
 
 
 def breaches_of_order(
-    history: History, told: Sequence[LogTransaction], logs: Mapping[str, TopicLog]
+    history: History, txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]
 ) -> Iterator[Breach]:
-    """Polls that skip or go back, and sends that go back, within a transaction (`int-`) and from one to the next."""
-    transactions = {transaction.operation.invocation: transaction for transaction in told}
+    """Yield polls that skip or go backward and sends that go backward, within (`int-`) and between transactions."""
+    transactions = {transaction.operation.invocation: transaction for transaction in txns}
     clients: dict[Process, _Client] = {}
     for operation in history.operations:
         client = clients.setdefault(operation.process, _Client())
@@ -199,7 +199,7 @@ def _of_sends(transaction: LogTransaction, client: _Client) -> Iterator[Breach]:
         client.sent[sent.key] = sent
         if before is not None and before.offset is not None and sent.offset <= before.offset:
             kind = "int-nonmonotonic-send" if before.by is sent.by else "nonmonotonic-send"
-            headline = f"What is sent to {sent.key} comes to lie at offset {before.offset}, and what is sent next at {sent.offset}:"
+            headline = f"A send to {sent.key} got offset {before.offset}, and the next send got offset {sent.offset}:"
             yield Breach(kind, headline, (before.by, sent.by))
 
 
@@ -212,17 +212,17 @@ def _of_polls(transaction: LogTransaction, client: _Client, logs: Mapping[str, T
         log = logs[polled.key]
         steps = log.rank[polled.offset] - log.rank[before.offset]
         prefix = "int-" if before.by is polled.by else ""
-        where = f"Of {polled.key}, offset {before.offset} is polled, and next {polled.offset}"
+        where = f"Polls of {polled.key} returned offset {before.offset} and then {polled.offset}"
         if steps < 1:
             yield Breach(f"{prefix}nonmonotonic-poll", f"{where}:", (before.by, polled.by))
         elif steps > 1:
             between = log.in_order[log.rank[before.offset] + 1]
             witness = next(iter(log.at[between].values())).by
-            headline = f"{where}, though offset {between} holds a value:"
+            headline = f"{where}, skipping the value at offset {between}:"
             yield Breach(f"{prefix}poll-skip", headline, (before.by, polled.by, witness))
 
 
 def _was_rebalanced(history: History, operation: Operation) -> bool:
-    """Whether a consumer was given other logs during an operation: Jepsen notes it beside its answer."""
-    told = None if operation.completion is None else history.columns.extras.get(operation.completion)
-    return told is not None and bool(told.get("rebalance-log"))
+    """Return whether the consumer was rebalanced during `operation`. Jepsen records that in the completion."""
+    extra = None if operation.completion is None else history.columns.extras.get(operation.completion)
+    return extra is not None and bool(extra.get("rebalance-log"))

@@ -1,4 +1,4 @@
-"""Two observers that disagree about which of two writes came first."""
+"""Detection of long forks: two reads that observe two writes in opposite orders."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
-from .invariant import Invariant, Look, malformed, quote, result_of
+from .invariant import Invariant, ScanResult, malformed, quote, result_of
 
-# --- transactions as arrays of small steps: `["r", key, value]`, `["w", key, value]`, as Jepsen's workloads record them
+# --- transactions as Jepsen records them: arrays of `["r", key, value]` and `["w", key, value]`
 
 
 class TransactionStep(NamedTuple):
-    """One step of a transaction: `r` or `w` (or `read`, `write`), on a key; a read's value is what it returned."""
+    """A read (`r` or `read`) or write (`w` or `write`) in a transaction. A read's value is its result."""
 
     action: str
     key: Value
@@ -25,31 +25,31 @@ class TransactionStep(NamedTuple):
 
 
 def transactions(history: History) -> Iterator[tuple[Operation, Sequence[TransactionStep]]]:
-    """Each operation whose argument is an array of steps, with its steps: as answered, or else as asked for.
+    """Yield each transaction with its steps, taken from its result if it completed and otherwise from its argument.
 
     Raises:
-        MalformedHistory: a step is no step.
+        MalformedHistory: A step is malformed.
     """
     for operation in history.operations:
         if not isinstance(operation.argument, tuple):
             continue
-        answered = operation.outcome is Kind.OK
-        steps = result_of(operation, history, "what its steps did") if answered else operation.argument
+        is_ok = operation.outcome is Kind.OK
+        steps = result_of(operation, history, "results for its steps") if is_ok else operation.argument
         yield operation, [_step(each, operation, history) for each in (steps if isinstance(steps, tuple) else (None,))]
 
 
-def _step(told: Value, operation: Operation, history: History) -> TransactionStep:
-    match told:
+def _step(step: Value, operation: Operation, history: History) -> TransactionStep:
+    match step:
         case ("r" | "read", key, value):
             return TransactionStep("r", key, value)
         case ("w" | "write", key, value):
             return TransactionStep("w", key, value)
     hint = 'A transaction is an array of steps such as ["r","x",null] and ["w","x",1]'
-    raise malformed(operation, history, "is no transaction of reads and writes", hint=hint)
+    raise malformed(operation, history, "is not a transaction of reads and writes", hint=hint)
 
 
 class _View(NamedTuple):
-    """What a transaction read: each key, and whether its write shows. Keys that it wrote itself are left out."""
+    """For each key that a transaction read and did not write itself, whether it saw the key's write."""
 
     read: Operation
     shows: Mapping[Hashable, bool]
@@ -58,24 +58,25 @@ class _View(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class LongFork(Invariant):
-    """No two reads see two writes in opposite orders: one that of x and not that of y, the other that of y and not x's.
+    """Checks that no read sees the write of x but not of y while another sees the write of y but not of x.
 
-    Histories are made for it: each key is written once, and its value before that is null; a history that writes a key
-    twice is not applicable. Reads that have two keys in common are compared. O(n + v k^2) for v different views of at most
-    k keys. Parallel snapshot isolation allows long forks; snapshot isolation and prefix consistency forbid them.
+    Each key must start as null and be written at most once; otherwise the checker does not apply. Reads that share two
+    keys
+    are compared. O(n + v k^2) for v distinct views of at most k keys. Parallel snapshot isolation allows long forks;
+    snapshot
+    isolation and prefix consistency forbid them.
     """
 
     name: ClassVar[str] = "long-fork"
-    rule: ClassVar[str] = "All observers see two writes in the same order."
-    judges: ClassVar[str] = "two reads of the same two keys"
+    rule: ClassVar[str] = "All reads must observe any two writes in the same order."
+    requires: ClassVar[str] = "pair of reads of the same two keys"
     needs_real_time = False
-    """Each rule is about what was seen, in whatever order."""
+    """The rule depends only on the values read, not on their order."""
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
         writers: dict[Hashable, Operation] = {}
         views: dict[Hashable, _View] = {}
-        often: Counter[frozenset[Hashable]] = Counter()
+        read_counts: Counter[frozenset[Hashable]] = Counter()
         for operation, steps in transactions(history):
             if operation.outcome is Kind.FAIL:
                 continue
@@ -83,8 +84,8 @@ class LongFork(Invariant):
             for name in wrote:
                 known = writers.setdefault(name, operation)
                 if known is not operation:
-                    return Look(
-                        doubt=f"not applicable: a key is written twice, by {quote(known)}, and {quote(operation)}"
+                    return ScanResult(
+                        undecided_reason=f"not applicable: a key is written twice, by {quote(known)}, and {quote(operation)}"
                     )
             if operation.outcome is not Kind.OK:
                 continue
@@ -96,11 +97,11 @@ class LongFork(Invariant):
             if len(shows) > 1:
                 view = frozenset(shows.items())
                 views.setdefault(view, _View(operation, shows, {identity(step.key): step.key for step in steps}))
-                often[frozenset(shows)] += 1
-        return self._compare(tuple(views.values()), writers, _comparable(often))
+                read_counts[frozenset(shows)] += 1
+        return self._compare(tuple(views.values()), writers, _comparable(read_counts))
 
-    def _compare(self, views: Collection[_View], writers: Mapping[Hashable, Operation], judged: int) -> Look:
-        """The first two views of two keys that are opposite."""
+    def _compare(self, views: Collection[_View], writers: Mapping[Hashable, Operation], checked: int) -> ScanResult:
+        """Find the first two views that order two writes oppositely."""
         order: dict[tuple[Hashable, Hashable], _View] = {}
         for view in views:
             shown = [key for key, shows in view.shows.items() if shows]
@@ -111,20 +112,23 @@ class LongFork(Invariant):
                     other = order.get((second, first))
                     if other is not None:
                         x, y = to_json(other.names[second]), to_json(other.names[first])
-                        headline = f"One read shows the write of {x} and not that of {y}, the other that of {y} and not that of {x}:"
+                        headline = f"One read saw the write of {x} but not of {y}; the other saw the write of {y} but not of {x}:"
                         wrote = [writers[key] for key in (second, first) if key in writers]
-                        return Look(
-                            anomaly=self.breach("long-fork", headline, *wrote, other.read, view.read), judged=judged
+                        return ScanResult(
+                            anomaly=self.violation("long-fork", headline, *wrote, other.read, view.read),
+                            checked=checked,
                         )
-        return Look(judged=judged, evidence={"views": len(views)})
+        return ScanResult(checked=checked, evidence={"views": len(views)})
 
 
-def _comparable(often: Counter[frozenset[Hashable]]) -> int:
-    """How many reads have two keys in common with another one, given how often each group of keys was read."""
+def _comparable(read_counts: Counter[frozenset[Hashable]]) -> int:
+    """Return the number of reads that share two keys with another read, given the read count of each key set."""
     pairs: Counter[frozenset[Hashable]] = Counter()
-    for group, count in often.items():
+    for group, count in read_counts.items():
         for pair in combinations(group, 2):
             pairs[frozenset(pair)] += count
     return sum(
-        count for group, count in often.items() if any(pairs[frozenset(pair)] > 1 for pair in combinations(group, 2))
+        count
+        for group, count in read_counts.items()
+        if any(pairs[frozenset(pair)] > 1 for pair in combinations(group, 2))
     )

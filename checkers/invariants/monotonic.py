@@ -1,4 +1,4 @@
-"""Keys whose versions have a known order: no session sees an older one after a newer one."""
+"""Monotonic reads for keys whose versions have a known order."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from ...histories.history import History
 from ...histories.values import Map, Value, identity, to_json
 from ..grouping import by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, answered, quote, result_of, with_largest_before
+from .invariant import Invariant, ScanResult, answered, quote, result_of, with_largest_before
 
 
 class _Seen(NamedTuple):
-    """A version that a read showed."""
+    """A version and the read that returned it."""
 
     version: Value
     read: Operation
@@ -23,78 +23,80 @@ class _Seen(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class MonotonicKeys(Invariant):
-    """No read of a session shows an older version of a key than an earlier read of that session did. O(n log n).
+    """Checks that no read returns an older version of a key than an earlier read in the same session. O(n log n).
 
-    A read that answers with an object, and has no key itself, reads several keys at once. Null is older than everything,
-    unless the header says that it tells nothing.
+    A read without a key that returns an object reads several keys at once. Null is older than every version, unless the
+    header
+    sets `nil_read` to `unknown`.
 
     Attributes:
-        versions: all versions, of whatever key, from the oldest to the newest; by default they are numbers that grow.
-        read: the action that reads.
+        versions: The versions of all keys, from oldest to newest. By default versions are increasing numbers.
+        read: The read action.
     """
 
     versions: Sequence[Value] | None = None
     read: str = "read"
 
     name: ClassVar[str] = "monotonic-keys"
-    rule: ClassVar[str] = "A session that has seen a version of a key does not see an older one afterwards."
-    judges: ClassVar[str] = "two answered reads of a key in one session"
+    rule: ClassVar[str] = "A session that has seen a version of a key must not see an older one later."
+    requires: ClassVar[str] = "pair of completed reads of a key in one session"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        ages = None if self.versions is None else {identity(each): age for age, each in enumerate(self.versions)}
-        judged = 0
-        for mine in by_session(answered(history, self.read)):
-            for key, line in self._lines(mine, history):
-                aged = {seen.read.invocation: _age(seen.version, ages) for seen in line}
-                unknown = next((seen.read for seen in line if aged[seen.read.invocation] is None), None)
+    def scan(self, history: History) -> ScanResult:
+        ranks = None if self.versions is None else {identity(each): rank for rank, each in enumerate(self.versions)}
+        checked = 0
+        for session_reads in by_session(answered(history, self.read)):
+            for key, sequence in self._lines(session_reads, history):
+                rank_by_read = {seen.read.invocation: _age(seen.version, ranks) for seen in sequence}
+                unknown = next((seen.read for seen in sequence if rank_by_read[seen.read.invocation] is None), None)
                 if unknown is not None:
-                    reason = f"no order of versions tells the age of what was read by {quote(unknown)}"
-                    return Look(doubt=f"not applicable: {reason}")
-                pairs, anomaly = self._older(key, line, aged)
-                judged += pairs
+                    reason = f"the version order does not include the value read by {quote(unknown)}"
+                    return ScanResult(undecided_reason=f"not applicable: {reason}")
+                pairs, anomaly = self._older(key, sequence, rank_by_read)
+                checked += pairs
                 if anomaly is not None:
-                    return Look(anomaly=anomaly, judged=judged)
-        return Look(judged=judged)
+                    return ScanResult(anomaly=anomaly, checked=checked)
+        return ScanResult(checked=checked)
 
-    def _older(self, key: Value, line: Sequence[_Seen], aged: Mapping[int, float | None]) -> tuple[int, Anomaly | None]:
-        """How many reads had one before them, and the first that shows an older version."""
-        versions = {seen.read.invocation: to_json(seen.version) for seen in line}
+    def _older(
+        self, key: Value, sequence: Sequence[_Seen], rank_by_read: Mapping[int, float | None]
+    ) -> tuple[int, Anomaly | None]:
+        """Return the number of reads that follow another, and an anomaly for the first that returns an older version."""
+        versions = {seen.read.invocation: to_json(seen.version) for seen in sequence}
         pairs = 0
 
-        def age(read: Operation) -> float:
-            return aged[read.invocation] or 0
+        def rank(read: Operation) -> float:
+            return rank_by_read[read.invocation] or 0
 
-        for newer, later in with_largest_before([seen.read for seen in line], age):
+        for newer, later in with_largest_before([seen.read for seen in sequence], rank):
             pairs += 1
-            if age(later) < age(newer):
+            if rank(later) < rank(newer):
                 of = "" if key is None else f" of {to_json(key)}"
                 headline = (
-                    f"This session sees {versions[newer.invocation]}{of}, "
-                    f"and {versions[later.invocation]} afterwards, which is older:"
+                    f"This session read {versions[newer.invocation]}{of}, "
+                    f"and then the older version {versions[later.invocation]}:"
                 )
-                return pairs, self.breach("older-version-read", headline, newer, later)
+                return pairs, self.violation("older-version-read", headline, newer, later)
         return pairs, None
 
     @staticmethod
     def _lines(reads: Sequence[Operation], history: History) -> Iterator[tuple[Value, Sequence[_Seen]]]:
-        """Each key, and what these reads showed of it, in the order in which they began."""
+        """Yield each key with the versions that `reads` returned for it, in invocation order."""
         keys: dict[Any, Value] = {}
-        lines: dict[Any, list[_Seen]] = {}
+        sequences: dict[Any, list[_Seen]] = {}
         for read in reads:
-            result = result_of(read, history, "what it read")
+            result = result_of(read, history, "version")
             shown = result.items() if isinstance(result, Map) and read.key is None else ((read.key, result),)
             for key, version in shown:
                 if version is not None or history.header.nil_read == "absent":
                     keys.setdefault(identity(key), key)
-                    lines.setdefault(identity(key), []).append(_Seen(version, read))
-        return ((keys[name], line) for name, line in lines.items())
+                    sequences.setdefault(identity(key), []).append(_Seen(version, read))
+        return ((keys[name], sequence) for name, sequence in sequences.items())
 
 
-def _age(version: Value, ages: dict[Any, int] | None) -> float | None:
-    """A number that grows with the version, or None where nothing tells."""
+def _age(version: Value, ranks: dict[Any, int] | None) -> float | None:
+    """Return a number that increases with the version, or None if the version's order is unknown."""
     if version is None:
         return float("-inf")
-    if ages is not None:
-        return ages.get(identity(version))
-    return version if type(version) in {int, float} else None  # type: ignore[return-value]  # one of the two
+    if ranks is not None:
+        return ranks.get(identity(version))
+    return version if type(version) in {int, float} else None  # type: ignore[return-value]  # an int or a float

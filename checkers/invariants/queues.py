@@ -1,4 +1,4 @@
-"""Queues: what comes out has been put in, at most as often, and all of it in the end."""
+"""Queue invariants: each dequeued element was enqueued, is dequeued at most as often, and is not lost."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..grouping import by_key, by_session, element_of
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, ended, malformed, moments, place_of, refused, result_of
+from .invariant import Invariant, ScanResult, ended, malformed, moments, place_of, refused, result_of
 
 
 class _Taken(NamedTuple):
-    """An element that came out, and the operation that took it."""
+    """A dequeued element and the operation that returned it."""
 
     element: Value
     by: Operation
@@ -25,31 +25,31 @@ class _Taken(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class _OfQueues(Invariant):
-    """What checkers of queues share.
+    """The base class of queue checkers.
 
     Attributes:
-        enqueue: the action that puts its argument in.
-        dequeue: the action that answers with the element that it took, or with null, where it found none.
-        drain: the action that takes all there is, and answers with an array.
+        enqueue: The action that adds its argument to the queue.
+        dequeue: The action that removes and returns an element, or returns null if the queue is empty.
+        drain: The action that removes all elements and returns them as an array.
     """
 
     enqueue: str = "enqueue"
     dequeue: str = "dequeue"
     drain: str = "drain"
 
-    judges: ClassVar[str] = "element that was dequeued"
+    requires: ClassVar[str] = "dequeued element"
 
     def _queues(self, history: History) -> Iterator[tuple[list[Operation], list[_Taken], list[Operation]]]:
-        """Of each queue: what may have been put in, what was taken, and all operations that take."""
-        for mine in by_key(history.operations).values():
-            put = [each for each in mine if each.action == self.enqueue and each.outcome is not Kind.FAIL]
-            takes = [each for each in mine if each.action in {self.dequeue, self.drain}]
+        """Yield for each queue the enqueues that did not fail, the dequeued elements, and all dequeues and drains."""
+        for group in by_key(history.operations).values():
+            put = [each for each in group if each.action == self.enqueue and each.outcome is not Kind.FAIL]
+            takes = [each for each in group if each.action in {self.dequeue, self.drain}]
             taken = [_Taken(element, each) for each in takes for element in self._elements(each, history)]
             if put or takes:
                 yield put, taken, takes
 
     def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:
-        """Who asked to put in what these operations took out."""
+        """Return the enqueues of the elements that `operations` dequeued."""
         takes = [each for each in operations if each.action in {self.dequeue, self.drain}]
         taken = {(identity(each.key), identity(element)) for each in takes for element in self._elements(each, history)}
         return [each for each in history.operations if each.action == self.enqueue and element_of(each) in taken]
@@ -57,50 +57,49 @@ class _OfQueues(Invariant):
     def _elements(self, operation: Operation, history: History) -> Sequence[Value]:
         if operation.outcome is not Kind.OK:
             return ()
-        result = result_of(operation, history, "what it took")
+        result = result_of(operation, history, "result")
         if operation.action == self.dequeue:
             return () if result is None else (result,)
         if not isinstance(result, tuple):
-            raise malformed(operation, history, "does not answer with an array of elements")
+            raise malformed(operation, history, "did not return an array of elements")
         return result
 
 
 @dataclass(frozen=True, kw_only=True)
 class Queue(_OfQueues):
-    """Every element that was dequeued had been enqueued before, and comes out at most as often. O(n log n).
+    """Checks that each dequeued element was enqueued earlier, and at least as often as it is dequeued. O(n log n).
 
     Attributes:
-        fifo: whether, besides, elements of one session leave in the order in which it enqueued them: one is not dequeued
-            before another begins to be that was put in earlier. Elements that were enqueued more than once are left aside.
+        fifo: Also check FIFO order per session: an element's dequeue must not complete before the dequeue of an element
+            that the session enqueued earlier is invoked. Elements enqueued more than once are ignored.
     """
 
     fifo: bool = False
 
     name: ClassVar[str] = "queue"
-    rule: ClassVar[str] = "What is dequeued was enqueued before, and leaves the queue once."
+    rule: ClassVar[str] = "An element must be enqueued before it is dequeued, and is dequeued at most once."
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        judged = compared = 0
+    def scan(self, history: History) -> ScanResult:
+        checked = compared = 0
         for put, taken, _ in self._queues(history):
-            judged += len(taken)
-            lines = list(_in_order(put, taken)) if self.fifo else []
-            compared += sum(len(line) for line in lines)
-            anomaly = next((found for line in lines if (found := self._overtaken(line))), None)
+            checked += len(taken)
+            sessions = list(_in_order(put, taken)) if self.fifo else []
+            compared += sum(len(pairs) for pairs in sessions)
+            anomaly = next((found for pairs in sessions if (found := self._overtaken(pairs))), None)
             anomaly = anomaly or next(self._unexplained(put, taken, history), None)
             if anomaly is not None:
-                return Look(anomaly=anomaly, judged=judged)
-        return Look(judged=judged, evidence={"ordered": compared} if self.fifo else {})
+                return ScanResult(anomaly=anomaly, checked=checked)
+        return ScanResult(checked=checked, evidence={"ordered": compared} if self.fifo else {})
 
     def shows(self, history: History, kind: str) -> bool:
-        """Whether the history has an anomaly of that kind: a drain may show several."""
+        """Return whether `history` has an anomaly of the given kind. One drain may cause several kinds."""
         found = (
             each.kind for put, taken, _ in self._queues(history) for each in self._unexplained(put, taken, history)
         )
         return super().shows(history, kind) or kind in found
 
     def _unexplained(self, put: Sequence[Operation], taken: Sequence[_Taken], history: History) -> Iterator[Anomaly]:
-        """The elements that leave more often, when a dequeue ends, than their enqueues had begun."""
+        """Yield an anomaly whenever an element has been dequeued more often than its enqueue has been invoked."""
         begun: Counter[Hashable] = Counter()
         left: dict[Hashable, list[Operation]] = {}
         elements: dict[int, list[Value]] = {}
@@ -122,77 +121,79 @@ class Queue(_OfQueues):
         self, element: Value, put: Sequence[Operation], takers: Sequence[Operation], history: History
     ) -> Anomaly:
         sources = [each for each in put if identity(each.argument) == identity(element)]
-        where = place_of(takers[-1])
-        told = tuple(dict.fromkeys(each.invocation for each in takers))
-        shown = [next(each for each in takers if each.invocation == number) for number in told]
+        where = _from_queue(takers[-1])
+        invocations = tuple(dict.fromkeys(each.invocation for each in takers))
+        shown = [next(each for each in takers if each.invocation == number) for number in invocations]
         if not sources:
-            headline = f"{to_json(element)} is taken out{where}, and nobody may have put it in:"
+            headline = f"{to_json(element)} was dequeued{where}, but never enqueued:"
             beside = refused(history, (self.enqueue,), shown[-1], element)
-            return self.breach("unexpected-element", headline, shown[-1], beside=beside)
+            return self.violation("unexpected-element", headline, shown[-1], beside=beside)
         early = [each for each in sources if takers[-1].precedes(each)]
         if len(sources) >= len(takers):
-            headline = f"{to_json(element)} has been taken out{where} before it was put in:"
-            return self.breach("dequeued-before-enqueue", headline, *shown, *early)
-        often = f"{len(takers)} times" if len(takers) > 2 else "twice"
-        headline = f"{to_json(element)} is taken out{where} {often}, and was put in {_times(len(sources))}:"
-        return self.breach("dequeued-twice", headline, *sources, *shown)
+            headline = f"{to_json(element)} was dequeued{where} before it was enqueued:"
+            return self.violation("dequeued-before-enqueue", headline, *shown, *early)
+        times = f"{len(takers)} times" if len(takers) > 2 else "twice"
+        headline = f"{to_json(element)} was dequeued{where} {times}, but enqueued {_times(len(sources))}:"
+        return self.violation("dequeued-twice", headline, *sources, *shown)
 
-    def _overtaken(self, line: Sequence[tuple[Operation, Operation]]) -> Anomaly | None:
-        """An element of one session that left before one that was put in earlier began to."""
+    def _overtaken(self, pairs: Sequence[tuple[Operation, Operation]]) -> Anomaly | None:
+        """Return an anomaly if an element was dequeued before one that the same session enqueued earlier."""
         earliest: list[tuple[Operation, Operation]] = []
-        for pair in reversed(line):
+        for pair in reversed(pairs):
             earliest.append(min([pair, *earliest[-1:]], key=lambda each: ended(each[1])))
         earliest.reverse()
-        begins = [put.began for put, _ in line]
-        for put, by in line:
-            later = len(line) if put.ended is None else bisect_right(begins, put.ended)
-            if later < len(line) and earliest[later][1].precedes(by):
+        begins = [put.began for put, _ in pairs]
+        for put, by in pairs:
+            later = len(pairs) if put.ended is None else bisect_right(begins, put.ended)
+            if later < len(pairs) and earliest[later][1].precedes(by):
                 other, taker = earliest[later]
-                headline = f"{to_json(other.argument)} was put in after {to_json(put.argument)}, and leaves before it:"
-                return self.breach("out-of-order", headline, put, other, taker, by)
+                headline = (
+                    f"{to_json(other.argument)} was enqueued after {to_json(put.argument)}, but dequeued before it:"
+                )
+                return self.violation("out-of-order", headline, put, other, taker, by)
         return None
 
 
 @dataclass(frozen=True, kw_only=True)
 class TotalQueue(_OfQueues):
-    """What was enqueued comes out, and nothing else; it may come out twice. O(n log n).
+    """Checks that every enqueued element is dequeued, and no other. Duplicates are allowed. O(n log n).
 
-    A queue is drained when, after all its enqueues had ended or for ever pending, a drain was answered, or a dequeue found
-    it empty. Only then can something be lost; a pending dequeue may have taken one element, a pending drain any number.
+    A queue is drained if, after every enqueue that is not pending has completed, a drain completes or a dequeue finds
+    it empty.
+    Only then can an element be lost. A pending dequeue may have removed one element, and a pending drain any number.
     """
 
     name: ClassVar[str] = "total-queue"
-    rule: ClassVar[str] = "What was acknowledged as enqueued is dequeued by the time that the queue is drained."
+    rule: ClassVar[str] = "Every acknowledged element must be dequeued by the time the queue is drained."
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        counted: Counter[str] = Counter()
-        judged, full = 0, ""
+    def scan(self, history: History) -> ScanResult:
+        evidence: Counter[str] = Counter()
+        checked, undrained = 0, ""
         for put, taken, takes in self._queues(history):
-            judged += len(taken)
+            checked += len(taken)
             attempts = Counter(identity(each.argument) for each in put)
             missing = _missing(put, taken)
-            counted += _counted(put, taken, attempts, len(missing))
+            evidence += _counted(put, taken, attempts, len(missing))
             drained = self._drained(put, takes, history)
             if drained is not None:
-                judged += sum(each.outcome is Kind.OK for each in put)
+                checked += sum(each.outcome is Kind.OK for each in put)
                 lost = self._lost(missing, takes, drained)
                 if lost is not None:
-                    return Look(anomaly=lost, judged=judged, evidence=dict(counted))
-                counted["perhaps_taken"] += len(missing)
-            elif put and not full:
-                full = f"nobody knows what is left in the queue{place_of(put[0])}: nothing shows that it was drained"
-            strange = next((each for each in taken if identity(each.element) not in attempts), None)
-            if strange is not None:
-                element, where = to_json(strange.element), place_of(strange.by)
-                headline = f"{element} is taken out{where}, and nobody may have put it in:"
-                beside = refused(history, (self.enqueue,), strange.by, strange.element)
-                anomaly = self.breach("unexpected-element", headline, strange.by, beside=beside)
-                return Look(anomaly=anomaly, judged=judged)
-        return Look(judged=judged, doubt=full, evidence=dict(counted))
+                    return ScanResult(anomaly=lost, checked=checked, evidence=dict(evidence))
+                evidence["perhaps_taken"] += len(missing)
+            elif put and not undrained:
+                undrained = f"the queue{place_of(put[0])} was never drained, so its remaining elements are unknown"
+            unexpected = next((each for each in taken if identity(each.element) not in attempts), None)
+            if unexpected is not None:
+                element, where = to_json(unexpected.element), _from_queue(unexpected.by)
+                headline = f"{element} was dequeued{where}, but never enqueued:"
+                beside = refused(history, (self.enqueue,), unexpected.by, unexpected.element)
+                anomaly = self.violation("unexpected-element", headline, unexpected.by, beside=beside)
+                return ScanResult(anomaly=anomaly, checked=checked)
+        return ScanResult(checked=checked, undecided_reason=undrained, evidence=dict(evidence))
 
     def _drained(self, put: Sequence[Operation], takes: Sequence[Operation], history: History) -> Operation | None:
-        """What showed that nothing was left."""
+        """Return the operation that drained the queue or found it empty, or None."""
         last = max((each.ended for each in put if each.ended is not None), default=-1)
         for each in takes:
             if (
@@ -204,15 +205,19 @@ class TotalQueue(_OfQueues):
         return None
 
     def _lost(self, missing: Sequence[Operation], takes: Sequence[Operation], drained: Operation) -> Anomaly | None:
-        """As few of those missing as no pending operation can have taken, if there are so many."""
+        """Return an anomaly if more elements are missing than the pending dequeues can have removed."""
         pending = [each for each in takes if each.outcome is Kind.INFO]
         least = missing[: len(pending) + 1]
         if len(least) <= len(pending) or any(each.action == self.drain for each in pending):
             return None
         names = ", ".join(to_json(each.argument) for each in least)
-        perhaps = f", and of these only {len(pending)} may have been taken" if pending else ""
-        headline = f"{names} never came out{place_of(drained)}, and the queue was drained{perhaps}:"
-        return self.breach("lost-element", headline, *least, *pending, drained)
+        perhaps = f", and pending dequeues account for only {len(pending)} of them" if pending else ""
+        headline = f"The queue{place_of(drained)} was drained without returning {names}{perhaps}:"
+        return self.violation("lost-element", headline, *least, *pending, drained)
+
+
+def _from_queue(operation: Operation) -> str:
+    return "" if operation.key is None else f" from {to_json(operation.key)}"
 
 
 def _times(count: int) -> str:
@@ -220,9 +225,9 @@ def _times(count: int) -> str:
 
 
 def _missing(put: Sequence[Operation], taken: Sequence[_Taken]) -> list[Operation]:
-    """The acknowledged enqueues for which nothing came out, the latest ones of an element that came out less often.
+    """Return the acknowledged enqueues that no dequeue matches. For a repeated element, these are the latest ones.
 
-    What a pending enqueue may have put in counts last: each of them explains one that came out beyond those acknowledged.
+    Pending enqueues are matched last: each explains one dequeue beyond the acknowledged enqueues.
     """
     out = Counter(identity(each.element) for each in taken)
     missing = []
@@ -237,7 +242,7 @@ def _missing(put: Sequence[Operation], taken: Sequence[_Taken]) -> list[Operatio
 def _counted(
     put: Sequence[Operation], taken: Sequence[_Taken], attempts: Counter[Hashable], missing: int
 ) -> Counter[str]:
-    """How many elements were acknowledged, came out, came out too often, though pending, or not at all."""
+    """Count the elements that were acknowledged, dequeued, duplicated, recovered from pending enqueues, and lost."""
     acknowledged = Counter(identity(each.argument) for each in put if each.outcome is Kind.OK)
     out = Counter(identity(each.element) for each in taken)
     return Counter(
@@ -250,10 +255,10 @@ def _counted(
 
 
 def _in_order(put: Sequence[Operation], taken: Sequence[_Taken]) -> Iterator[list[tuple[Operation, Operation]]]:
-    """By session: what it enqueued once and was dequeued once, with the dequeue."""
-    often = Counter(identity(each.argument) for each in put)
+    """Yield for each session the (enqueue, dequeue) pairs of the elements that were enqueued and dequeued once."""
+    enqueued = Counter(identity(each.argument) for each in put)
     out = Counter(identity(element) for element, _ in taken)
     by = {identity(element): operation for element, operation in taken if out[identity(element)] == 1}
-    for mine in by_session(put):
-        names = [(each, identity(each.argument)) for each in mine]
-        yield [(each, by[name]) for each, name in names if often[name] == 1 and name in by]
+    for group in by_session(put):
+        names = [(each, identity(each.argument)) for each in group]
+        yield [(each, by[name]) for each, name in names if enqueued[name] == 1 and name in by]

@@ -1,4 +1,4 @@
-"""Range queries: what was added under the keys of a range, key by key."""
+"""The invariant of range queries over elements added under ordered keys."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..verdict import Anomaly
-from .invariant import Invariant, Look, answered, malformed, named, result_of
+from .invariant import Invariant, ScanResult, answered, malformed, named, result_of
 
 
 @dataclass(frozen=True, kw_only=True)
 class RangeQueries(Invariant):
-    """A range query shows what was acknowledged before it began, by ascending keys, and each element once. O(n q).
+    """Checks that a range query returns each element acknowledged before it, once and in key order. O(n q) for q queries.
 
-    Its argument is the first and the last key, its result pairs of a key and an element. q is the number of queries.
+    A query's argument is the first and last key of the range. Its result is a list of (key, element) pairs.
 
     Attributes:
-        adds: the actions that add their argument under their key.
-        query: the action that shows a range.
+        adds: The actions that add their argument under their key.
+        query: The action that reads a range.
     """
 
     adds: tuple[str, ...] = ("add",)
@@ -30,13 +30,12 @@ class RangeQueries(Invariant):
 
     name: ClassVar[str] = "range-queries"
     rule: ClassVar[str] = (
-        "A range query shows each element once that was acknowledged under a key of the range before it began, "
-        "by ascending keys, and nothing else but what was being added."
+        "A range query must return each element in its range that was acknowledged before it began, once and in key "
+        "order, and no others except concurrent or pending adds."
     )
-    judges: ClassVar[str] = "range query that was answered"
+    requires: ClassVar[str] = "completed range query"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
+    def scan(self, history: History) -> ScanResult:
         adds = named(history, self.adds)
         queries = answered(history, self.query)
         shown = 0
@@ -45,44 +44,50 @@ class RangeQueries(Invariant):
             shown += len(found)
             anomaly = next(self._wrong(query, found, adds, _bounds(query, history)), None)
             if anomaly is not None:
-                return Look(anomaly=anomaly, judged=len(queries))
-        return Look(judged=len(queries), evidence={"shown": shown})
+                return ScanResult(anomaly=anomaly, checked=len(queries))
+        return ScanResult(checked=len(queries), evidence={"shown": shown})
 
     def _wrong(
         self, query: Operation, found: list[tuple[Any, Value]], adds: list[Operation], bounds: tuple[Any, Any]
     ) -> Iterator[Anomaly]:
-        """What there is to say against an answer."""
+        """Yield the anomalies in the result of `query`."""
         first, last = bounds
         for (key, _), (following, _) in pairwise(found):
             if following < key:
-                yield self.breach("out-of-order", f"{to_json(following)} comes after {to_json(key)}:", query)
+                yield self.violation("out-of-order", f"{to_json(following)} was returned after {to_json(key)}:", query)
         shown = [identity(pair) for pair in found]
         for pair, element in zip(found, shown, strict=True):
             if shown.count(element) > 1:
-                yield self.breach("duplicate-element", f"{to_json(pair)} is shown more than once:", query)
+                yield self.violation("duplicate-element", f"{to_json(pair)} was returned more than once:", query)
         asked = {identity((add.key, add.argument)): add for add in adds}
         for element, add in asked.items():
             is_due = add.outcome is Kind.OK and add.precedes(query) and first <= add.key <= last
             if is_due and element not in shown:
-                headline = f"{to_json(add.argument)} was acknowledged before this range was queried, and is not shown:"
-                yield self.breach("lost-element", headline, add, query)
+                headline = (
+                    f"{to_json(add.argument)} was acknowledged before this range was queried, but was not returned:"
+                )
+                yield self.violation("lost-element", headline, add, query)
         for pair, element in zip(found, shown, strict=True):
             added = asked.get(element)
             if added is None or query.precedes(added) or not first <= pair[0] <= last:
                 known = (query,) if added is None else (query, added)
-                yield self.breach("unexpected-element", f"{to_json(pair)} has no place in this range:", *known)
+                yield self.violation(
+                    "unexpected-element",
+                    f"{to_json(pair)} was returned, but is outside the range or had not been added:",
+                    *known,
+                )
 
 
 def _bounds(query: Operation, history: History) -> tuple[Any, Any]:
     match query.argument:
         case (first, last):
             return first, last
-    raise malformed(query, history, "does not name the first and the last key")
+    raise malformed(query, history, "must have the first and last key as its argument")
 
 
 def _pairs(query: Operation, history: History) -> list[tuple[Any, Value]]:
-    result = result_of(query, history, "what is in the range")
+    result = result_of(query, history, "result")
     pairs = [pair for pair in result if isinstance(pair, tuple) and len(pair) == 2] if isinstance(result, tuple) else []
     if not isinstance(result, tuple) or len(pairs) < len(result):
-        raise malformed(query, history, "shows something else than pairs of a key and an element")
+        raise malformed(query, history, "did not return [key, element] pairs")
     return [(key, element) for key, element in pairs]

@@ -1,4 +1,4 @@
-"""Writes that are read all at once: whoever sees one sees what had been acknowledged before it began."""
+"""Detection of Jepsen's causal reverse anomaly: a read sees a write but misses one that preceded it."""
 
 from __future__ import annotations
 
@@ -10,59 +10,60 @@ from typing import ClassVar
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from .invariant import Look, ended, place_of
+from .invariant import ScanResult, ended, place_of
 from .sets import OfSets
 
 
 @dataclass(frozen=True, kw_only=True)
 class WriteOrder(OfSets):
-    """No read shows a write, and lacks one that was acknowledged before that one began. O(n log n + e).
+    """Checks that a read that returns a write also returns every write acknowledged before that write began.
 
-    Every value is written once, and a read shows all of them; e is the number of values in all answers. Strict
-    serializability forbids what this refutes, serializability does not; Jepsen calls it causal reverse.
+    Each value is written once, and a read returns all values. Strict serializability forbids this anomaly, which Jepsen
+    calls
+    causal reverse; serializability allows it. O(n log n + e) for e values in all results.
     """
 
     adds: tuple[str, ...] = ("write",)
 
     name: ClassVar[str] = "write-order"
-    rule: ClassVar[str] = "Who sees a write sees every write that was acknowledged before it began."
-    judges: ClassVar[str] = "read that shows a write which began after another was acknowledged"
+    rule: ClassVar[str] = "A read that sees a write must see every write that was acknowledged before it began."
+    requires: ClassVar[str] = "read of a write that began after another was acknowledged"
 
-    def look(self, history: History) -> Look:
-        """What one pass over the history finds."""
-        judged = 0
-        for mine in self._sets(history):
+    def scan(self, history: History) -> ScanResult:
+        checked = 0
+        for observed in self._sets(history):
             began: dict[Hashable, Operation] = {}
-            for write in mine.adds:
+            for write in observed.adds:
                 began.setdefault(identity(write.argument), write)
-            acknowledged = _acknowledged(mine.adds)
+            acknowledged = _acknowledged(observed.adds)
             in_order = sorted(acknowledged.values(), key=ended)
             ends = [ended(write) for write in in_order]
-            for read in mine.reads:
+            for read in observed.reads:
                 writes = (began[each] for each in read.shown if each in began)
                 latest = max(writes, key=lambda write: write.began, default=None)
                 due = 0 if latest is None else bisect_left(ends, latest.began)
                 if latest is None or not due:
                     continue
-                judged += 1
+                checked += 1
                 shown = [acknowledged[each] for each in read.shown if each in acknowledged]
                 if sum(write.precedes(latest) for write in shown) < due:
-                    lacking = next(each for each in in_order if identity(each.argument) not in read.shown)
+                    missing = next(each for each in in_order if identity(each.argument) not in read.shown)
                     headline = (
-                        f"This read{place_of(read.operation)} shows {to_json(latest.argument)}, and lacks "
-                        f"{to_json(lacking.argument)}, which was acknowledged before that was written:"
+                        f"This read{place_of(read.operation)} returned {to_json(latest.argument)} but not "
+                        f"{to_json(missing.argument)}, which was acknowledged before that write began:"
                     )
-                    return Look(
-                        anomaly=self.breach("write-reordered", headline, lacking, latest, read.operation), judged=judged
+                    return ScanResult(
+                        anomaly=self.violation("write-reordered", headline, missing, latest, read.operation),
+                        checked=checked,
                     )
-            strange = self._strange(mine, history)
-            if strange is not None:
-                return Look(anomaly=strange, judged=judged + 1)
-        return Look(judged=judged)
+            unexpected = self._strange(observed, history)
+            if unexpected is not None:
+                return ScanResult(anomaly=unexpected, checked=checked + 1)
+        return ScanResult(checked=checked)
 
 
 def _acknowledged(writes: Sequence[Operation]) -> dict[Hashable, Operation]:
-    """Of each value the write that was acknowledged first."""
+    """Return the first acknowledged write of each value."""
     first: dict[Hashable, Operation] = {}
     for write in sorted((each for each in writes if each.outcome is Kind.OK), key=ended):
         first.setdefault(identity(write.argument), write)

@@ -1,8 +1,10 @@
-"""Values in the cells of a table: text that spells a value of JSON is that value, and all other text is itself.
+"""Parsing and formatting of table cells. Text that spells a JSON value is that value; any other text is a string.
 
-Two cells mean one value only where they are one text, or differ as spreadsheets and frames spell them: `true` and `TRUE`, `1.5`
-and `1,5`, `1` and `1.0`. So `007` and `1e5` stay text. A fraction that is whole is written `1.0e0`. A cell may hold JSON: `"7"` in
-quotation marks is text.
+Two cells have the same value only if their text is equal or differs in a way that spreadsheets and data frames
+introduce:
+`true` and `TRUE`, `1.5` and `1,5`, `1` and `1.0`. So `007` and `1e5` remain strings, and a whole float is written
+`1.0e0`.
+A cell may hold JSON: `"7"` with the quotes is a string.
 """
 
 from __future__ import annotations
@@ -24,45 +26,44 @@ _WORDS: Final = {
 _INTEGER: Final = re.compile(r"-?[1-9]\d*|0", re.ASCII)
 _SHORTENED: Final = re.compile(r"-?\d(?:[.,]\d+)?E[+-]\d\d+", re.ASCII)
 _DAMAGED: Final = frozenset({"#DIV/0!", "#N/A", "#NAME?", "#NULL!", "#NUM!", "#REF!", "#VALUE!"})
-"""What spreadsheets show where a formula went wrong."""
+"""The error values that spreadsheets show for a failed formula."""
 _DECIMAL: Final = re.compile(r"-?\d+[.,]\d+", re.ASCII)
 _SCALED: Final = re.compile(r"-?\d+\.\d+e[+-]?\d+", re.ASCII)
 _DIGITS_MAX: Final = 4300
-"""Python reads no longer number."""
+"""Python's limit on the number of digits that `int` parses."""
 
 
 def is_empty(cell: Any) -> bool:
-    """Whether a cell says nothing."""
     return cell is None or cell is MISSING or (type(cell) is str and not cell.strip())
 
 
 def value_of(cell: str, depth_max: int = DEPTH_MAX) -> Value | Missing:
-    """The value that this cell holds; MISSING where it is empty.
+    """Parse a cell. Return MISSING if it is empty.
 
     Raises:
-        MalformedHistory: it is nested too deeply, or a spreadsheet has damaged it.
+        MalformedHistory: The value is nested too deeply, or was corrupted by a spreadsheet.
     """
     text = cell.strip()
     if text in _WORDS:
         return _WORDS[text]
     if text[0] in '[{"':
         try:
-            told: Any = msgspec.json.decode(text)
+            decoded: Any = msgspec.json.decode(text)
         except (msgspec.DecodeError, ValueError, RecursionError):
             return text
-        return freeze(told, depth_max=depth_max)
+        return freeze(decoded, depth_max=depth_max)
     if _SHORTENED.fullmatch(text):
         raise MalformedHistory(
             f"{text} lost digits in a spreadsheet", hint="Format the column as text before you save it"
         )
     if text in _DAMAGED:
-        raise MalformedHistory(f"{text} is what a spreadsheet says of a broken formula", hint="Mend it, and save again")
+        raise MalformedHistory(f"{text} is a spreadsheet formula error", hint="Fix the formula and save the file again")
     number = _number(text)
     return text if number is None else number
 
 
 def _number(text: str) -> int | float | None:
-    """The number that is spelled so; None where another spelling is the usual one."""
+    """Return the number that `text` spells, or None if it is not a number's canonical spelling."""
     if _INTEGER.fullmatch(text) and len(text) <= _DIGITS_MAX:
         return int(text)
     if _DECIMAL.fullmatch(text):
@@ -77,20 +78,20 @@ def _number(text: str) -> int | float | None:
 
 
 def process_of(cell: str) -> Process:
-    """The client that this cell names: a number, or any text."""
+    """Parse a cell as a process: an integer, or any text."""
     value = value_of(cell)
     return value if type(value) is int or type(value) is str else cell.strip()
 
 
 def word_of(cell: str) -> str:
-    """The word that this cell holds, which stands in quotation marks where it could be another value."""
+    """Parse a cell as a string. It is quoted if it would otherwise look like another type."""
     text = cell.strip()
     value = value_of(text) if text.startswith('"') else text
     return value if isinstance(value, str) else text
 
 
 def cell_of(value: Value | Missing) -> str:
-    """The cell that holds this value: text as it is, unless it would be read as another value."""
+    """Format `value` as a cell. A string is left unquoted unless it would be parsed as another value."""
     if isinstance(value, Missing):
         return ""
     if isinstance(value, float):
@@ -99,7 +100,6 @@ def cell_of(value: Value | Missing) -> str:
 
 
 def _is_itself(text: str) -> bool:
-    """Whether the cell with this text is read as this text."""
     try:
         return text.isprintable() and value_of(text) == text
     except MalformedHistory:
@@ -107,7 +107,7 @@ def _is_itself(text: str) -> bool:
 
 
 def _spelt(number: float) -> str:
-    """A fraction as it is read again: 2.5, and 1.0e0 where 1.0 would be a whole number."""
+    """Format a float so that it is parsed as one again: 2.5, but 1.0e0 instead of 1.0."""
     text = repr(number)
     if "e" not in text:
         return f"{text}e0" if text.endswith(".0") else text

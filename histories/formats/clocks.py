@@ -1,4 +1,4 @@
-"""Times as people and programs write them, in nanoseconds: numbers in seconds, ms, us or ns, or dates (ISO 8601)."""
+"""Conversion of timestamps to nanoseconds. A timestamp is a number in s, ms, us or ns, or a date such as ISO 8601."""
 
 from __future__ import annotations
 
@@ -12,47 +12,47 @@ from ..errors import MalformedHistory
 from .dates import EPOCH, First, first_in, nanoseconds
 
 _DIGITS: Final = {"s": 9, "ms": 6, "us": 3, "ns": 0}
-"""How many digits of each unit are nanoseconds."""
+"""For each unit, the power of ten that converts it to nanoseconds."""
 _CALLED: Final = {"s": "seconds", "ms": "milliseconds", "us": "microseconds", "ns": "nanoseconds"}
 _NUMBER: Final = re.compile(r"[+-]?\d{1,30}(?:[.,]\d{1,30})?", re.ASCII)
 _GROUPED: Final = re.compile(r"\d{1,3}[.,]\d{3}", re.ASCII)
 _THOUSANDS: Final = re.compile(
     r"[+-]?\d{1,3}(?=([.,' \u2019\u00a0\u202f])\d{3}\1)(?:\1\d{3})+(?:[.,]\d{1,30})?", re.ASCII
 )
-"""A number with a mark between its thousands, as two of them tell."""
+"""A number with thousands separators. It takes two to distinguish them from a decimal mark."""
 _SHORTENED: Final = re.compile(r"\d\d:\d\d[.,]\d")
-"""What is left of a date where a spreadsheet showed the minutes and seconds alone."""
+"""A date that a spreadsheet has reduced to minutes and seconds."""
 _SINCE_1970: Final = (10**9, 42 * 10**8)
-"""The seconds since 1970 of the years 2001 to 2103."""
+"""The range of Unix times for the years 2001 to 2103, in seconds."""
 _LONGEST_RUN_S: Final = 10**7
 _FURTHEST: Final = 2**62
 _DIGITS_MAX: Final = len(str(_FURTHEST))
 _LOOKED_AT: Final = 10_000
-"""How many times tell the unit of all."""
+"""The number of timestamps sampled to infer the unit."""
 _KNOWN_MAX: Final = 1 << 16
-"""So many seconds are remembered."""
+"""The size limit of the cache of parsed dates, which has one entry per second."""
 _MICROSECOND: Final = timedelta(microseconds=1)
 
 
 class TableClock:
-    """How the times of a table are to be understood.
+    """A parser for the timestamps of a table, which infers their format from the data.
 
     Args:
-        cells: times that tell it: all, or some of many.
-        unit: that of numbers, where somebody says so.
-        first: what comes first in dates, where somebody says so.
-        others: all times again, where `cells` are only some.
+        cells: All timestamps, or a sample of them.
+        unit: The unit of numeric timestamps, if it is known.
+        first: Whether the day or the month comes first in dates, if it is known.
+        others: All timestamps, if `cells` is only a sample.
 
     Attributes:
-        note: that, for people.
-        unit: that of numbers; None for dates.
-        is_absolute: whether times are told since 1970; those of a history are told since it began.
+        note: A description of the inferred format, for the user.
+        unit: The unit of numeric timestamps; None for dates.
+        is_absolute: Whether the timestamps are Unix times. A history's times are relative to its start.
     """
 
     def __init__(
         self, cells: Sequence[Any], unit: str | None, first: First | None = None, others: Iterable[Any] = ()
     ) -> None:
-        told, cells = chain(cells, others), cells[:: len(cells) // _LOOKED_AT + 1]
+        all_cells, cells = chain(cells, others), cells[:: len(cells) // _LOOKED_AT + 1]
         self._seconds: dict[str, int] = {}
         self.unit = unit
         self._digits = 0
@@ -61,8 +61,8 @@ class TableClock:
         numbers = [number for cell in cells if (number := _number(cell)) is not None]
         self.is_absolute = self._is_date = 2 * len(numbers) < len(cells)
         if self._is_date:
-            self.unit, self.note = None, "times are taken for dates"
-            self._first = first_in((cell for cell in told if isinstance(cell, str)), first)
+            self.unit, self.note = None, "times are read as dates"
+            self._first = first_in((cell for cell in all_cells if isinstance(cell, str)), first)
             return
         _must_not_be_grouped(cells)
         found = self.unit = unit or _guessed(numbers)
@@ -70,15 +70,15 @@ class TableClock:
         self._scale: int = 10**self._digits
         self.is_absolute = _is_since_1970(numbers, 10 ** (9 - self._digits))
         since = " since 1970" if self.is_absolute else ""
-        self.note = f"times are taken for {_CALLED[found]}{since}" + (
-            "" if unit or since else "; a name such as start_ms tells others"
+        self.note = f"times are read as {_CALLED[found]}{since}" + (
+            "" if unit or since else "; for another unit, name the column like start_ms"
         )
 
     def __call__(self, cell: Any) -> int:
-        """This time in nanoseconds.
+        """Return the timestamp in nanoseconds.
 
         Raises:
-            MalformedHistory: it is none, or another kind of time than most.
+            MalformedHistory: The cell is not a timestamp, or its format differs from most others.
         """
         time = self._date(cell) if self._is_date else self._scaled(cell)
         if abs(time) > _FURTHEST:
@@ -86,7 +86,7 @@ class TableClock:
         return time
 
     def at_once(self, cells: Sequence[Any]) -> list[int | None] | None:
-        """The same for a whole column, None where a cell is empty; no list where one asks for a closer look."""
+        """Parse a column of plain integers in bulk, with None for empty cells. Return None if any cell needs the slow path."""
         if self._is_date or {*map(type, cells)} != {str}:
             return None
         digits = "".join(cells)
@@ -105,7 +105,6 @@ class TableClock:
         return int(whole + part[: self._digits].ljust(self._digits, "0"))
 
     def _without_mark(self, cell: Any) -> Any:
-        """A number without what stands between its thousands."""
         return cell.replace(self._mark, "") if self._mark and isinstance(cell, str) else cell
 
     def _date(self, cell: Any) -> int:
@@ -131,7 +130,8 @@ def _no_time(cell: Any) -> MalformedHistory:
             f"{cell} lost digits in a spreadsheet", hint="Format the column as text before you save it"
         )
     return MalformedHistory(
-        f"{str(cell)[:60]!r} is no time", hint="Write 2026-03-01 10:00:00.123, or a number in one unit for all of them"
+        f"{str(cell)[:60]!r} is not a valid time",
+        hint="Use dates like 2026-03-01 10:00:00.123, or numbers that all have the same unit",
     )
 
 
@@ -143,18 +143,18 @@ def _number(cell: Any) -> float | None:
 
 
 def _must_not_be_grouped(cells: Sequence[Any]) -> None:
-    """Refuse numbers that may have a mark between their thousands: 1.200 may be more than 900, or less."""
+    """Reject numbers whose mark may be a thousands separator: 1.200 could be greater or less than 900."""
     texts = [cell.strip() for cell in cells if isinstance(cell, str)]
     marked = [text for text in texts if "." in text or "," in text]
     if marked and len(marked) < len(texts) and all(map(_GROUPED.fullmatch, marked)):
         raise MalformedHistory(
-            f"{marked[0]!r} may be {marked[0].replace(',', '.')} or {re.sub('[.,]', '', marked[0])}",
-            hint="Write times without a mark between thousands, or all of them with the same number of decimals",
+            f"{marked[0]!r} is ambiguous: it may be {marked[0].replace(',', '.')} or {re.sub('[.,]', '', marked[0])}",
+            hint="Write times without thousands separators, or give them all the same number of decimals",
         )
 
 
 def _guessed(numbers: Sequence[float]) -> str:
-    """The unit in which they are seconds since 1970; else fractions are seconds, and whole numbers nanoseconds."""
+    """Return the unit in which `numbers` are plausible Unix times; failing that, s for fractions and ns for integers."""
     for unit, digits in _DIGITS.items():
         if _is_since_1970(numbers, 10 ** (9 - digits)):
             return unit
@@ -162,7 +162,7 @@ def _guessed(numbers: Sequence[float]) -> str:
 
 
 def _is_since_1970(numbers: Sequence[float], per_second: int) -> bool:
-    """Whether they can be times of one run since 1970, with so many in a second."""
+    """Return whether `numbers` are plausible Unix times of a single run, at `per_second` ticks per second."""
     if not numbers:
         return False
     least, most = min(numbers) / per_second, max(numbers) / per_second

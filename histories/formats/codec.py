@@ -1,4 +1,4 @@
-"""The seam for file formats: what every codec offers, and the draft of a history that it fills while it reads."""
+"""The interface of a file format (`Codec`, `Writer`), and the `PartialHistory` that a reader fills."""
 
 from __future__ import annotations
 
@@ -26,50 +26,50 @@ from .refusals import is_mismatch
 
 FailedCas: TypeAlias = Literal["drop", "observe"]
 
-INDEXED: Final = "the lines are not in the order of their index; the index is taken for the order"
+INDEXED: Final = "the lines are not in index order; events were sorted by index"
 
 
 class Codec(Protocol):
-    """A format that histories are read from: a module with these three members."""
+    """A readable history format, implemented as a module with these three members."""
 
     NAME: str
-    """What `--format` calls it."""
+    """The format's name for `--format`."""
 
     def recognise(self, head: bytes, /) -> bool:
-        """Whether a file that begins like this is a history in this format."""
+        """Return whether a file that starts with `head` is a history in this format."""
         ...
 
     def read(self, source: Source, draft: Draft, /) -> None:
-        """Add all events of the file to the draft.
+        """Add all events of the file to `draft`.
 
         Raises:
-            MalformedHistory: it is no history; the caller adds the path.
+            MalformedHistory: The file is not a valid history. The caller adds the path to the error.
         """
         ...
 
 
 class Writer(Codec, Protocol):
-    """A codec that also writes."""
+    """A format that can also be written."""
 
     def write(self, history: Paged, /) -> Iterator[bytes]:
-        """The file, piece by piece."""
+        """Yield the file's contents in chunks."""
         ...
 
 
 class Draft:
-    """A history while it is being read.
+    """A history that is being read. Variables of this type are called `draft`.
 
     Attributes:
-        header: what the file, or its format, says about the whole.
-        notes: what a reader of the history should know.
-        lenient: whether broken lines are left out and noted, or raise.
-        failed_cas: whether a failed cas is dropped, or observed as the result false.
-        pairs: whether the values of clients are keys with values; None where the events have to tell.
-        anonymous: whether no event names its process.
-        columns: the names of columns, by what they mean, where somebody says so.
-        dates: what comes first in dates such as 1/3/2026, where somebody says so.
-        heeds_index: whether events that have an index stand in its order, whatever that of the lines is.
-        began: the time from which those of the events are counted.
+        header: The metadata given by the file or implied by its format.
+        notes: Remarks for the user.
+        lenient: Whether malformed lines are skipped with a note, instead of raising an error.
+        failed_cas: Whether a failed cas is dropped, or observed with the result false.
+        pairs: Whether client values are `[key value]` pairs; None to infer it from the events.
+        anonymous: Whether the events have no process field.
+        columns: The user's column names, by role.
+        dates: Whether the day or the month comes first in dates such as 1/3/2026, if the user specified it.
+        uses_index: Whether events are sorted by their `index` field, if they have one, instead of by line.
+        began: The origin that is subtracted from all timestamps.
     """
 
     def __init__(
@@ -110,17 +110,20 @@ class Draft:
         extra: Map = NOTHING,
         index: int | None = None,
     ) -> None:
-        """Append the event of this line; `index` is the place that it says it has.
+        """Append the event on `line`. `index` is the value of its `index` field, if any.
 
-        With `failed_cas="observe"` a cas that failed since it saw another value becomes `ok` with the result false.
+        With `failed_cas="observe"`, a cas that failed because it saw another value becomes `ok` with the result false.
 
         Raises:
-            MalformedHistory: its time is no 64-bit integer, there are too many events, or (lenient) it completes nothing.
+            MalformedHistory: The time is not a 64-bit integer, there are too many events, or (if lenient) a completion
+                has no invocation.
         """
         if kind is Kind.FAIL and self.failed_cas == "observe" and action == "cas" and is_mismatch(error):
             kind, value = Kind.OK, False
         if time is not None and not NO_TIME < time < -NO_TIME:
-            raise MalformedHistory(f"{time} is no time in nanoseconds", field="time", hint="Use a 64-bit integer")
+            raise MalformedHistory(
+                f"{time} is out of range for a time in nanoseconds", field="time", hint="Use a 64-bit integer"
+            )
         if len(self) >= self.limits.events_max:
             raise self.limits.exceeded("events_max", "there are more events", line=line)
         if self.lenient and may_be_client(process, action) and (type(process) is int or kind is not Kind.INFO):
@@ -143,11 +146,11 @@ class Draft:
         self._grown()
 
     def takes_all(self, events: int) -> bool:
-        """Whether so many more need no closer look: nothing is to be mended or seen otherwise, and they are not too many."""
+        """Return whether `events` more events can be added in bulk: none needs repair or rewriting, and they fit the limit."""
         return not self.lenient and self.failed_cas == "drop" and len(self) + events <= self.limits.events_max
 
     def add_all(self, first: int, *, index: Sequence[int | None], **columns: Sequence[Any]) -> None:
-        """Append the events of lines that follow one another, as `ColumnsBuilder.extend` does."""
+        """Append the events of consecutive lines starting at line `first`; see `ColumnsBuilder.extend`."""
         begin = len(self._builder)
         self._builder.extend(**columns)
         self._indices.extend(place for place in index if place is not None)
@@ -155,11 +158,11 @@ class Draft:
         self._grown()
 
     def texts(self) -> Sequence[Any]:
-        """The tables by which the native core codes the next events."""
+        """Return the value tables that the Rust core uses to encode events."""
         return self._builder.texts()
 
     def add_coded(self, arrays: Sequence[bytes], errors: Iterable[tuple[int, Value]]) -> None:
-        """Append these events; the last two arrays are their lines, and the indices of those that have one."""
+        """Append events encoded by the Rust core. The last two arrays are their lines and their `index` fields, if any."""
         *columns, lines, indices = arrays
         self._builder.add_coded(columns, errors)
         self._lines.frombytes(lines)
@@ -167,47 +170,47 @@ class Draft:
         self._grown()
 
     def add_rows(self, lines: Sequence[int], **columns: Sequence[Any]) -> None:
-        """Append an event from each of these lines, at once where none needs a closer look."""
+        """Append one event for each of `lines`, in bulk if possible."""
         if self.takes_all(len(lines)):
             self._builder.extend(**columns)
             self._lines.extend(lines)
             self._grown()
             return
-        for line, *told in zip(lines, *columns.values(), strict=True):
-            self.add(line, **dict(zip(columns, told, strict=True)))
+        for line, *fields in zip(lines, *columns.values(), strict=True):
+            self.add(line, **dict(zip(columns, fields, strict=True)))
 
     def add_event(self, line: int, event: Event) -> None:
-        """Append this event as that of the line, whatever its index was."""
+        """Append `event` as the event on `line`, ignoring its index."""
         self.add(line, **fields_of(event))
 
     def count_from(self, times: Iterable[int]) -> None:
-        """Count the times of all events from the first of these, or of others that were given so."""
+        """Lower the time origin `began` to the earliest of `times`."""
         self.began = min(chain(times, () if self.began is None else (self.began,)), default=None)
 
     def shelf(self) -> PageBuffer:
-        """Where pages may wait until all of the file is read."""
+        """Return a new buffer for data that must wait until the whole file has been read."""
         return PageList()
 
     def so_far(self) -> Iterator[Columns]:
-        """All that was read so far, in the order of lines, part by part."""
+        """Yield the events read so far, in line order and in batches."""
         yield self._builder.columns()
 
     def _grown(self) -> None:
-        """Do what is to be done whenever events were added."""
+        """Handle the addition of events. Subclasses override this hook."""
 
     def leave_out(self, problem: MalformedHistory) -> None:
-        """Leave a broken line out and say so, or raise what is wrong with it where readers are strict."""
+        """Record that a malformed line was skipped, or raise `problem` if reading is not lenient."""
         if not self.lenient:
             raise problem
-        self.notes.append(f"left out: {problem}")
+        self.notes.append(f"skipped: {problem}")
 
     @property
     def lines(self) -> Sequence[int]:
-        """The line of each event that it has told."""
+        """The source line of each event."""
         return self._lines
 
     def told(self) -> Columns:
-        """All events that were read, as the history has them; none may follow."""
+        """Return the final columns of the history. No event may be added afterwards."""
         columns, table = self._builder.finish()
         columns = self._in_order(self._counted(columns))
         if self.pairs is None and are_pairs([(columns, table if isinstance(table, NativeTable) else table.values)]):
@@ -215,7 +218,6 @@ class Draft:
         return split(columns, table) if self.pairs else msgspec.structs.replace(columns, values=tuple(table.values))
 
     def _counted(self, columns: Columns) -> Columns:
-        """The same events with their times since `began`."""
         if not self.began:
             return columns
         time = np.where(columns.time == NO_TIME, NO_TIME, columns.time - self.began)
@@ -223,10 +225,10 @@ class Draft:
 
     def _take_pairs(self) -> None:
         self.pairs = True
-        self.notes.append("every value is a pair, and taken for a key and its value")
+        self.notes.append("every value is a pair, so each is read as [key value]")
 
     def _in_order(self, columns: Columns) -> Columns:
-        """The events in the order of their indices, where each has one, and the lines stand in another order."""
+        """Sort the events by their `index` field, if each has a distinct one and the lines are in another order."""
         if len(self._indices) != len(self) or not self.heeds_index:
             return columns
         order = order_of(np.frombuffer(self._indices, dtype=np.int64))
@@ -237,17 +239,17 @@ class Draft:
         return reordered(columns, order)
 
     def _mend(self, line: int, process: Process, kind: Kind, action: str) -> None:
-        """Where lines were left out, whatever they said is unknown: an operation that lost its completion is pending."""
+        """Repair the pairing after skipped lines: an operation whose completion was skipped becomes pending."""
         waiting = self._open.get(process)
         if kind is not Kind.INVOKE:
             if waiting != action and (waiting is not None or process not in self._open):
                 raise MalformedHistory(
-                    f"process {process} completes {action} without an invocation", line=line, field="process"
+                    f"process {process} completed {action} without an invocation", line=line, field="process"
                 )
             self._open[process] = None
             return
         if waiting is not None and self.notes:
-            self.notes.append(f"line {line}: process {process} goes on, so its {waiting} is taken as pending")
+            self.notes.append(f"line {line}: process {process} invokes again, so its {waiting} is treated as pending")
             self._builder.add(process, Kind.INFO, waiting, error="its completion was left out")
             self._lines.append(line)
         self._open[process] = action

@@ -1,10 +1,11 @@
-"""Dates as people, spreadsheets and servers write them, in nanoseconds since 1970.
+"""Conversion of dates in common formats to nanoseconds since 1970.
 
     2026-03-01T10:00:00.5+01:00      2026/03/01 10:00        01.03.2026 10:00:00,5
     1/3/2026 10:00:00 AM             1 Mar 2026 10:00:00     01/Mar/2026:10:00:00 +0000
 
-Between slashes the day or the month may come first: a number above 12 tells that, or whoever asks, and where all are of one day
-it does not matter.
+With slashes, either the day or the month may come first. A number above 12 or the `--dates` option settles it. If all
+dates
+are on the same day, it does not matter.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from typing import Final, Literal, TypeAlias
 from ..errors import MalformedHistory
 
 First: TypeAlias = Literal["day", "month"]
-"""What comes first in a date such as 1/3/2026."""
+"""The component that comes first in a date such as 1/3/2026."""
 
 EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _WHEN: Final = re.compile(
@@ -36,33 +37,33 @@ _MONTHS: Final = {
 }
 
 
-def first_in(texts: Iterable[str], asked: First | None) -> First | None:
-    """What comes first in these dates; None where the year or the name of the month does, or a dot follows the day.
+def first_in(texts: Iterable[str], requested: First | None) -> First | None:
+    """Return whether the day or the month comes first in `texts`, or None if their format is unambiguous.
 
     Raises:
-        MalformedHistory: it may be the day or the month, and nobody said which.
+        MalformedHistory: Both orders are possible, and the user did not choose one.
     """
     matches = filter(None, map(_EITHER.match, {text[:_LONGEST] for text in texts}))
     found = {(int(match[1]), int(match[3])): match[0].strip() for match in matches}
-    if asked or not found:
-        return asked
+    if requested or not found:
+        return requested
     if len(found) == 1 or max(found)[0] > 12:
         return "month" if all(other > 12 for _, other in found) else "day"
     if any(other > 12 for _, other in found):
         return "month"
     raise MalformedHistory(
-        f"{min(found.values())} may begin with the day or with the month",
-        hint="Say which: --dates day, or --dates month",
+        f"{min(found.values())} is ambiguous: the day or the month may come first",
+        hint="Pass --dates day or --dates month",
     )
 
 
 def nanoseconds(text: str, first: First | None, known: dict[str, int]) -> int | None:
-    """This date, without a zone taken for UTC; None where it is none.
+    """Return a date as nanoseconds since 1970, or None if it is invalid. The default time zone is UTC.
 
     Args:
-        text: the date and the time.
-        first: what comes first in it, where that is not plain.
-        known: takes what is known of each second, since many dates share one.
+        text: The date and time.
+        first: Whether the day or the month comes first, if that is ambiguous.
+        known: A cache of parsed seconds, since many dates share one.
     """
     text = text.strip()
     before, _, part = text.partition(".")
@@ -84,16 +85,12 @@ def nanoseconds(text: str, first: First | None, known: dict[str, int]) -> int | 
 
 
 def _fraction(digits: str) -> int:
-    """These digits of a second in nanoseconds."""
+    """Convert the fractional digits of a second to nanoseconds."""
     return int(digits[:9].ljust(9, "0"))
 
 
 def _day(date: str, first: First | None) -> tuple[int, int, int]:
-    """The year, the month and the day.
-
-    Raises:
-        ValueError, KeyError: there is no such day.
-    """
+    """Return the year, month and day. Raises `ValueError` or `KeyError` for an invalid date."""
     match = _THREE.fullmatch(date)
     if match is None:
         raise ValueError
@@ -113,7 +110,7 @@ def _day(date: str, first: First | None) -> tuple[int, int, int]:
 
 
 def _hour(time: str, half: str | None) -> tuple[int, int, int]:
-    """The hour, the minute and the second of a day."""
+    """Return the hour (0 to 23), minute and second."""
     hour, minute, second = (*map(int, time.split(":")), 0)[:3]
     if half is None:
         return hour, minute, second

@@ -1,7 +1,8 @@
-"""EDN, Clojure's notation: what it says as values of JSON, form by form, however the forms are spread over lines.
+"""An incremental parser that converts EDN, Clojure's data notation, to JSON values.
 
-Keywords and symbols become strings without their colon, characters strings, vectors and lists arrays, sets sorted arrays,
-maps and records objects. Ratios, and decimals that no float holds, stay text, and so do the values of other tags.
+Keywords (without the colon), symbols and characters become strings. Vectors and lists become arrays, sets become sorted
+arrays, and maps and records become objects. Ratios, decimals that a float cannot represent, and values with other tags
+become strings.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from ..values import Map, Value, must_nest, to_json
 
 _TOKEN: Final = re.compile(
     r"""[\s,]*+(
-        "[^"\\]*+(?:\\.[^"\\]*+)*+" | ".*+          # a string; the last one of a piece may go on in the next
+        "[^"\\]*+(?:\\.[^"\\]*+)*+" | ".*+          # a string; the last one may continue in the next chunk
       | [\[\](){}] | \#[{_] | ;[^\n]*+
       | \\(?:[^\s,\[\](){}";]++|.) | [^\s,\[\](){}";]++
     )""",
@@ -34,32 +35,34 @@ _CHARACTERS: Final = {
 _CLOSES: Final = {"[": "]", "(": ")", "{": "}", "#{": "}"}
 _OPENS: Final = _CLOSES.keys() | {"#_"}
 PAIR_TAG: Final = "#jepsen.independent"
-"""How Jepsen's own tag for a key with its value begins."""
+"""The prefix of Jepsen's tag for a key-value pair."""
 _PLAIN_TAGS: Final = ("#inst", "#uuid", PAIR_TAG)
 
 _KNOWN_MAX: Final = 1 << 16
 _NONE: Final = object()
-"""There is no value here."""
+"""A sentinel for a token that produces no value."""
 
 _Frame: TypeAlias = tuple[str, list[Any]]
-"""What was opened (a bracket, `#_` or a tag), and the values in it so far."""
+"""An open bracket, `#_` or tag, and the values read inside it so far."""
 
 
 def parse_edn(text: str, *, depth_max: int) -> Value:
-    """The value in this text.
+    """Parse `text` as a single EDN value.
 
     Raises:
-        MalformedHistory: it holds no value, more than one, or one nested deeper than `depth_max`.
+        MalformedHistory: It does not hold exactly one value, or the value is nested deeper than `depth_max`.
     """
     reader = EdnReader(depth_max=depth_max)
     forms: list[Value] = reader.feed(text)
     if reader.is_open or len(forms) != 1:
-        raise MalformedHistory("not one whole EDN value", hint="A bracket or a quotation mark may be missing")
+        raise MalformedHistory(
+            "expected exactly one complete EDN value", hint="A bracket or a quotation mark may be missing"
+        )
     return forms[0]
 
 
 def split_edn(text: str) -> tuple[str, str]:
-    """The first value in this text, and what follows it; where it does not end, all of the text."""
+    """Split `text` after its first value. If that value is incomplete, all of `text` is the first part."""
     depth = 0
     for match in _TOKEN.finditer(text):
         lexeme = match[1]
@@ -75,15 +78,15 @@ def split_edn(text: str) -> tuple[str, str]:
 
 
 class EdnReader:
-    """Takes text piece by piece, and gives the forms that have ended.
+    """An incremental EDN parser: takes text in chunks and returns the completed forms.
 
     Args:
-        depth_max: how deeply a form may be nested.
-        enclosed: whether to look through one vector or list around all forms.
-        alone: whether what follows that says nothing.
+        depth_max: The maximum nesting depth of a form.
+        enclosed: Whether to unwrap a single vector or list around all forms.
+        alone: Whether to ignore the text after that enclosing collection.
 
     Attributes:
-        tags: all that were met.
+        tags: The tags seen so far.
     """
 
     def __init__(self, *, depth_max: int, enclosed: bool = False, alone: bool = False) -> None:
@@ -96,24 +99,24 @@ class EdnReader:
 
     @property
     def is_inside(self) -> bool:
-        """Whether a form has begun and not ended."""
+        """Whether a form is incomplete."""
         return len(self._stack) > 1 or bool(self._string)
 
     @property
     def is_between(self) -> bool:
-        """Whether forms have begun and ended, and what comes next is another one."""
+        """Whether the parser is between two top-level forms."""
         return not (self._enclosed or self.is_inside or self._is_over)
 
     @property
     def is_open(self) -> bool:
-        """Whether a form, or what encloses all of them, has begun and not ended."""
+        """Whether a form or the enclosing collection is incomplete."""
         return self.is_inside or bool(self._enclosure)
 
     def feed(self, text: str) -> list[Any]:
-        """The forms that end in this piece. It may end anywhere but in a word, a comment or an escape.
+        """Return the forms completed by `text`. A chunk must not end inside a word, a comment or an escape.
 
         Raises:
-            MalformedHistory: it is no EDN.
+            MalformedHistory: The text is not valid EDN.
         """
         known, items, waits = self._known, self._stack[-1][1], self._waits
         for lexeme in () if self._is_over else self._tokens(text):
@@ -138,12 +141,12 @@ class EdnReader:
 
     @property
     def _waits(self) -> bool:
-        """Whether a tag or `#_` stands open, which takes one value."""
+        """Whether a tag or `#_` is waiting for its value."""
         opening = self._stack[-1][0]
         return opening[:1] == "#" and opening != "#{"
 
     def _word(self, lexeme: str) -> Any:
-        """What this lexeme is worth; nothing where it opens something, or is a comment."""
+        """Return the value of `lexeme`, or `_NONE` for an opening token or a comment."""
         if lexeme[0] == ";":
             return _NONE
         if lexeme in _OPENS or (lexeme[0] == "#" and lexeme[1:2] != "#"):
@@ -174,19 +177,19 @@ class EdnReader:
         self._stack.append((lexeme, []))
 
     def _close(self, lexeme: str) -> Any:
-        """The collection that this bracket ends; nothing where it ends the enclosure of all forms."""
+        """Return the collection that this bracket closes, or `_NONE` if it is the enclosing collection."""
         if len(self._stack) == 1 and lexeme == self._enclosure:
             self._enclosure, self._is_over = "", self._alone
             return _NONE
         opening, items = self._stack.pop() if len(self._stack) > 1 else ("", [])
         if _CLOSES.get(opening) != lexeme:
-            raise MalformedHistory(f"{lexeme!r} closes nothing", hint="A bracket may be missing before it")
+            raise MalformedHistory(f"unmatched {lexeme!r}", hint="A bracket may be missing before it")
         if opening == "{":
             return _map(items)
         return tuple(_sorted(items) if opening == "#{" else items)
 
     def _end_tag(self) -> None:
-        """The tag that stands open has its value now."""
+        """Apply the open tag to the value that was just read."""
         tag, (value,) = self._stack.pop()
         if tag == "#_":
             return
@@ -210,18 +213,18 @@ class EdnReader:
 
 def _map(items: list[Any]) -> Map:
     if len(items) % 2:
-        raise MalformedHistory("a map with a key and no value")
+        raise MalformedHistory("a map has a key without a value")
     names = items[::2]
     if not {*map(type, names)} <= {str}:
         names = [name if isinstance(name, str) else to_json(name) for name in names]
-    told = dict(zip(names, items[1::2], strict=True))
-    if len(told) < len(names):
-        raise MalformedHistory("a map has two keys that JSON writes in the same way")
-    return Map(told)
+    mapping = dict(zip(names, items[1::2], strict=True))
+    if len(mapping) < len(names):
+        raise MalformedHistory("a map has two keys that are equal as JSON")
+    return Map(mapping)
 
 
 def _sorted(items: list[Any]) -> list[Any]:
-    """The elements of a set in one order, in which equal sets are equal arrays."""
+    """Sort the elements of a set, so that equal sets become equal arrays."""
     return sorted(items) if {*map(type, items)} in ({int}, {str}) else sorted(items, key=to_json)
 
 
@@ -231,9 +234,9 @@ def _string(quoted: str) -> str:
         return text
     text = _ESCAPE.sub(_unescaped, text)
     try:
-        return text.encode("utf-16", "surrogatepass").decode("utf-16")  # two halves become one character
+        return text.encode("utf-16", "surrogatepass").decode("utf-16")  # combines surrogate pairs
     except UnicodeDecodeError as error:
-        raise MalformedHistory(f"{quoted[:60]} holds half a character") from error
+        raise MalformedHistory(f"{quoted[:60]} contains a lone surrogate") from error
 
 
 def _unescaped(match: re.Match[str]) -> str:
@@ -250,7 +253,7 @@ def _character(name: str) -> str:
 
 
 def _number(word: str) -> Value:
-    """The number; None where the word is none, its text where a float would not be the same number."""
+    """Return `word` as a number, as text if a float would lose precision, or None if it is not a number."""
     match = _NUMBER.fullmatch(word)
     if match is None:
         return None
@@ -259,8 +262,8 @@ def _number(word: str) -> Value:
         try:
             return int(digits)
         except ValueError as error:
-            raise MalformedHistory(f"a number of {len(word)} digits") from error
+            raise MalformedHistory(f"a number with {len(word)} digits is too long") from error
     number = float(digits)
     if not isfinite(number):
-        raise MalformedHistory(f"{word[:60]} is too large a number")
+        raise MalformedHistory(f"the number {word[:60]} is too large")
     return number if word[-1] != "M" or Decimal(repr(number)) == Decimal(digits) else word

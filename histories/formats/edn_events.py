@@ -1,4 +1,4 @@
-"""Jepsen's `history.edn`: one map to each event, a line each or spread over lines, or all of them in a vector or a list.
+"""Jepsen's `history.edn`: one map per event, on one or more lines, optionally all inside a vector or list.
 
 {:index 0, :type :invoke, :process 0, :f :write, :value 7, :time 120}
 #jepsen.history.Op{:index 1, :type :ok, :process 0, :f :write, :value 7, :time 380}
@@ -29,23 +29,23 @@ from .native_lines import NativeLines
 NAME = "edn"
 
 edn_as_json: Final[Callable[[str], str | None]] = getattr(native.core, "edn_as_json", lambda _: None)
-"""One JSON array with all forms of a text; None where one is not plain, and where the native core is not there."""
+"""Converts all forms of a text to one JSON array. Returns None if a form is not plain, or without the Rust core."""
 
 _PLAIN_DEPTH: Final = 32
-"""How deep those forms may be, with the tags of their records."""
+"""The maximum depth of the forms that `edn_as_json` converts, counting record tags."""
 _BEGINS: Final = re.compile(
     rb"(?:[\s,]+|;[^\n]*\n|#_\s*(?:(?!\{\s*:)\S)*)*+[\[(]?(?:[\s,]+|;[^\n]*\n)*+(?:#[\w.$-]+\s*)?\{\s*:"
 )
 _LIST: Final = re.compile(rb":[\w./*+!?-]+[\s,]*(?=[\[(](?:[\s,]|;[^\n]*\n)*(?:#[\w.$-]+\s*)?\{)")
-"""What stands before a list of maps that is a value of a map."""
+"""A map key whose value is a list of maps."""
 _STEP: Final = re.compile(rb"(?P<opens>[\[({])|(?P<closes>[\])}])|:type[\s,]+:(?:" + "|".join(Kind).encode() + rb")\b")
-"""A bracket, or the type of an event."""
+"""A bracket, or an event's `:type` entry."""
 _WORD: Final = re.compile(r"[A-Za-z_][\w-]*(?:/[A-Za-z_][\w-]*)?", re.ASCII)
 _INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
 
 
 def recognise(head: bytes) -> bool:
-    """Whether it begins with a map that has the type of an event."""
+    """Return whether `head` starts with a map that has an event type."""
     begun = _BEGINS.match(head)
     if begun is None:
         return False
@@ -60,23 +60,23 @@ def recognise(head: bytes) -> bool:
 
 
 def list_in(head: bytes) -> int:
-    """Where in a map that begins like this a list of events begins; 0 where there is none.
+    """Return the offset of a list of events inside the map that `head` starts, or 0 if there is none.
 
     Raises:
-        MalformedHistory: there are two.
+        MalformedHistory: There are several such lists.
     """
     lists = _LIST.finditer(head) if head.lstrip().startswith(b"{") else ()
     found = [match.end() for match in lists if recognise(head[match.end() :])]
     if len(found) > 1:
-        raise MalformedHistory("a second list of events", hint="Write each to a file of its own")
+        raise MalformedHistory("found a second list of events", hint="Put each list in its own file")
     return found[0] if found else 0
 
 
 def write(history: Paged) -> Iterator[bytes]:
-    """A map to each event, a line each; the header stands in the first.
+    """Yield one map per event and line. The first map carries the header.
 
     Raises:
-        UsageError: there is no event.
+        UsageError: The history is empty.
     """
     notation = Notation(
         begin="{:index ",
@@ -90,10 +90,10 @@ def write(history: Paged) -> Iterator[bytes]:
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events.
+    """Add the file's events to `draft`.
 
     Raises:
-        MalformedHistory: this is no EDN, or a map is no event.
+        MalformedHistory: The file is not valid EDN, or a map is not an event.
     """
     draft.pairs = None
     events = _Events(draft, alone=source.is_enclosed)
@@ -106,7 +106,7 @@ def read(source: Source, draft: Draft) -> None:
 
 
 class _Events:
-    """The events of a text that is read piece by piece."""
+    """An incremental reader of EDN events."""
 
     def __init__(self, draft: Draft, *, alone: bool) -> None:
         self._draft = draft
@@ -117,21 +117,21 @@ class _Events:
         return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, alone=alone)
 
     def are_complete(self) -> bool:
-        """Whether each that has begun has ended, and another may follow."""
+        """Return whether the parser is between two events."""
         return self._reader.is_between
 
     def count(self, lines: int, _events: int) -> None:
-        """Go on behind what was added at once."""
+        """Advance past the lines that the fast path has read."""
         self._next += lines
         self._began = self._next - 1
 
     def take(self, piece: bytes, line: int) -> None:
-        """Add the events that end in this piece; one that is broken is left out where that is allowed."""
+        """Add the events that end in `piece`. A malformed one is skipped if reading is lenient."""
         self._next = line + piece.endswith(b"\n")
         if not self._reader.is_inside:
             self._began = line
-        elif self._draft.lenient and piece[:1] in b"{#":  # an event begins, so the one before it never ended
-            self._leave_out(MalformedHistory("an event without an end"), self._began)
+        elif self._draft.lenient and piece[:1] in b"{#":  # a new event starts, so the previous one is incomplete
+            self._leave_out(MalformedHistory("the event is incomplete"), self._began)
             self._began = line
         try:
             forms = self._forms(decode(piece))
@@ -145,7 +145,7 @@ class _Events:
             raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._began)
 
     def _forms(self, text: str) -> list[Any]:
-        """The forms that end in this text; where all of them are plain, the native core and a JSON reader are quicker."""
+        """Return the forms that end in `text`. Plain forms take a faster path through the Rust core and a JSON decoder."""
         if (
             self._reader.is_between
             and self._draft.limits.depth_max >= _PLAIN_DEPTH
@@ -160,17 +160,17 @@ class _Events:
             add_jepsen(_event(form), self._began, self._draft)
         except MalformedHistory as problem:
             self._draft.leave_out(problem.located(line=self._began))
-        self._began = line  # whatever follows begins here
+        self._began = line  # the next event starts on this line
 
     def _leave_out(self, problem: MalformedHistory, line: int) -> None:
         self._draft.leave_out(problem.located(line=line))
         self._reader = self._new(enclosed=False)
 
     def end(self) -> None:
-        """Refuse what has begun and not ended, or leave it out where that is allowed."""
+        """Finish reading. An incomplete last event is an error, or is skipped if reading is lenient."""
         if self._reader.is_open:
-            hint = "A bracket is missing, or its writer was stopped in the middle; --lenient leaves that out"
-            self._draft.leave_out(MalformedHistory("the last event has no end", line=self._began, hint=hint))
+            hint = "A bracket is missing, or the writer was interrupted; pass --lenient to skip the event"
+            self._draft.leave_out(MalformedHistory("the last event is incomplete", line=self._began, hint=hint))
         if any(tag.startswith(PAIR_TAG) for tag in self._reader.tags):
             self._draft.pairs = True
 
@@ -182,19 +182,19 @@ def _event(form: Any) -> Mapping[str, Any]:
 
 
 def _key(name: str) -> str:
-    """A name of a map: a keyword or a number where it reads as the same name again."""
+    """Format a map key, as a keyword or number if that parses back to the same string."""
     if _WORD.fullmatch(name):
         return f":{name}"
     return name if _INTEGER.fullmatch(name) else to_json(name)
 
 
 def _transaction(value: Value) -> str:
-    """Reads and writes, if this is a list of them."""
+    """Format `value` as a transaction if it is a list, and as plain EDN otherwise."""
     return f"[{' '.join(_step(part) for part in value)}]" if isinstance(value, tuple) else to_edn(value)
 
 
 def _step(part: Value) -> str:
-    """A read or a write of a transaction, which begins with a keyword."""
+    """Format a micro-operation of a transaction, which starts with a keyword."""
     match part:
         case (str(word), *rest) if _WORD.fullmatch(word):
             return f"[{' '.join((f':{word}', *map(to_edn, rest)))}]"
@@ -202,7 +202,7 @@ def _step(part: Value) -> str:
 
 
 def to_edn(value: Any) -> str:
-    """A value as EDN."""
+    """Format a value as EDN."""
     match value:
         case None:
             return "nil"

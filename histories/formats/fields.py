@@ -1,4 +1,4 @@
-"""An event as named fields, the way JSON and EDN spell them: checked, and added to a draft."""
+"""Validation of an event given as named fields, as in JSON and EDN, and decoding of lines."""
 
 from __future__ import annotations
 
@@ -15,68 +15,70 @@ from .clocks import TableClock
 from .codec import Draft
 
 FIELDS: Final = frozenset({"index", "process", "type", "f", "key", "value", "time", "session", "node", "error"})
-"""The names of an event's fields in files."""
+"""The standard field names of an event in a file."""
 
 _DATES: Final = TableClock(["2026-03-01T10:00:00Z"], None)
 _MARK: Final = "\ufeff"
-"""A byte-order mark: files that were joined have one in the middle."""
+"""The byte order mark. Concatenated files can have one in the middle."""
 
 _NUMBER: Final = re.compile(r"-?\d{1,20}", re.ASCII)
 _KINDS: Final = {str(kind): kind for kind in Kind}
 
 
-def add_fields(told: Mapping[str, Any], line: int, draft: Draft) -> None:
-    """Add the event that these fields tell; those with other names become its `extra`.
+def add_fields(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
+    """Add the event described by `fields` to `draft`. Unknown fields go into its `extra`.
 
     Raises:
-        MalformedHistory: a field is missing, or is not what it should be.
+        MalformedHistory: A field is missing or invalid.
     """
     depth_max = draft.limits.depth_max
-    kind = kind_of(told.get("type", MISSING))
+    kind = kind_of(fields.get("type", MISSING))
     draft.add(
         line,
-        _process(told, "process"),
+        _process(fields, "process"),
         kind,
-        fault(told.get("f")) if kind is Kind.INFO else _text(told, "f", "what was asked for, such as 'read'"),
-        key=frozen(told, "key", depth_max),
-        value=frozen(told, "value", depth_max) if "value" in told else MISSING,
-        time=_time(told),
-        session=_process(told, "session") if told.get("session") is not None else None,
-        node=_text(told, "node", "the name of a node") if told.get("node") is not None else None,
-        error=frozen(told, "error", depth_max),
-        extra=NOTHING if told.keys() <= FIELDS else _extra(told, depth_max),
-        index=_index(told),
+        fault(fields.get("f"))
+        if kind is Kind.INFO
+        else _text(fields, "f", "the name of the operation, such as 'read'"),
+        key=frozen(fields, "key", depth_max),
+        value=frozen(fields, "value", depth_max) if "value" in fields else MISSING,
+        time=_time(fields),
+        session=_process(fields, "session") if fields.get("session") is not None else None,
+        node=_text(fields, "node", "the name of a node") if fields.get("node") is not None else None,
+        error=frozen(fields, "error", depth_max),
+        extra=NOTHING if fields.keys() <= FIELDS else _extra(fields, depth_max),
+        index=_index(fields),
     )
 
 
-def fault(told: Any) -> str:
-    """What an event calls itself that is no answer; a nemesis may have a list of words for a fault, or none."""
-    if isinstance(told, list | tuple):
-        return "-".join(map(fault, told))
-    return told if isinstance(told, str) else "unnamed" if told is None else to_json(told)
+def fault(name: Any) -> str:
+    """Return the action name of an `info` event. A nemesis may name a fault with a list of words, or not at all."""
+    if isinstance(name, list | tuple):
+        return "-".join(map(fault, name))
+    return name if isinstance(name, str) else "unnamed" if name is None else to_json(name)
 
 
-def kind_of(told: Any) -> Kind:
-    """The kind of event of this name.
+def kind_of(name: Any) -> Kind:
+    """Return the event kind called `name`.
 
     Raises:
-        MalformedHistory: there is no such kind.
+        MalformedHistory: There is no such kind.
     """
-    found = _KINDS.get(told) or _KINDS.get(told.strip().lower()) if isinstance(told, str) else None
+    found = _KINDS.get(name) or _KINDS.get(name.strip().lower()) if isinstance(name, str) else None
     if found is None:
         raise MalformedHistory(
-            "missing" if told is MISSING else f"unknown type {brief(told)}",
+            "missing" if name is MISSING else f"unknown type {brief(name)}",
             field="type",
-            hint="It is one of invoke, ok, fail, info",
+            hint="Use one of invoke, ok, fail, info",
         )
     return found
 
 
 def decode(line: bytes) -> str:
-    """The text of a line.
+    """Decode a line as UTF-8.
 
     Raises:
-        MalformedHistory: it is not UTF-8.
+        MalformedHistory: It is not valid UTF-8.
     """
     try:
         return line.decode().removeprefix(_MARK)
@@ -85,20 +87,20 @@ def decode(line: bytes) -> str:
 
 
 def _not_utf8(line: bytes, at: int) -> str:
-    """What is wrong with a line of which that byte is none of UTF-8."""
-    told = f"not UTF-8 at byte {at + 1} of the line"
+    """Describe the invalid UTF-8 at byte `at` of `line`."""
+    problem = f"not UTF-8 at byte {at + 1} of the line"
     if b"\0" in line:
-        return f"{told}, and no text"
+        return f"{problem}; the file looks binary"
     begin = max(at - 10, 0)
     near = line[begin : at + 10].decode(CODE_PAGE, errors="replace")
-    return f"{told}; perhaps {CODE_PAGE}, an old code page of Windows, which reads {near!r} there"
+    return f"{problem}; it may be {CODE_PAGE}, a legacy Windows code page, in which it reads {near!r}"
 
 
 def decode_lines(lines: Sequence[bytes], first: int) -> str:
-    """The text of lines, of which the first has that number.
+    """Decode and join `lines`, which start at line number `first`.
 
     Raises:
-        MalformedHistory: one is not UTF-8; it is named.
+        MalformedHistory: A line is not valid UTF-8. The error gives its number.
     """
     try:
         return b"\n".join(lines).decode()
@@ -111,72 +113,74 @@ def decode_lines(lines: Sequence[bytes], first: int) -> str:
         raise
 
 
-def _extra(told: Mapping[str, Any], depth_max: int) -> Map:
-    return Map({name: frozen(told, name, depth_max) for name in told if name not in FIELDS})
+def _extra(fields: Mapping[str, Any], depth_max: int) -> Map:
+    return Map({name: frozen(fields, name, depth_max) for name in fields if name not in FIELDS})
 
 
-def _process(told: Mapping[str, Any], name: str) -> Process:
-    process: Any = told.get(name)
+def _process(fields: Mapping[str, Any], name: str) -> Process:
+    process: Any = fields.get(name)
     process = process if isinstance(process, str) else whole(process)
     if type(process) is not int and type(process) is not str:
         raise MalformedHistory(
-            f"{brief(process)} is no process" if name in told else "missing",
+            f"{brief(process)} is not a valid process" if name in fields else "missing",
             field=name,
-            hint="It is the number or the name of a client, or of whoever did harm",
+            hint="Use the number or name of a client or of the nemesis",
         )
     return process
 
 
 def whole(number: Any) -> Any:
-    """A number that is whole as an integer: a frame with gaps has fractions everywhere, and others have text."""
+    """Convert a whole float or a string of digits to an integer. Data frames with gaps store integers as floats."""
     if isinstance(number, str) and _NUMBER.fullmatch(number):
         return int(number)
     return int(number) if type(number) is float and number.is_integer() else number
 
 
-def _text(told: Mapping[str, Any], name: str, meaning: str) -> str:
-    text = told.get(name)
+def _text(fields: Mapping[str, Any], name: str, meaning: str) -> str:
+    text = fields.get(name)
     if not isinstance(text, str):
         raise MalformedHistory(
-            f"{brief(text)} is no string" if name in told else "missing", field=name, hint=f"It says {meaning}"
+            f"{brief(text)} is not a string" if name in fields else "missing", field=name, hint=f"It must be {meaning}"
         )
     return text
 
 
-def _index(told: Mapping[str, Any]) -> int | None:
-    """The place that an event says it has; what is no such number says nothing."""
-    index = whole(told.get("index"))
+def _index(fields: Mapping[str, Any]) -> int | None:
+    """Return the event's `index` field, or None if it is not a 64-bit integer."""
+    index = whole(fields.get("index"))
     return index if type(index) is int and NO_TIME < index < -NO_TIME else None
 
 
-def _time(told: Mapping[str, Any]) -> int | None:
-    time = whole(told.get("time"))
-    if isinstance(time, str):  # a logger's
+def _time(fields: Mapping[str, Any]) -> int | None:
+    time = whole(fields.get("time"))
+    if isinstance(time, str):  # a date, as loggers write it
         try:
             return _DATES(time)
         except MalformedHistory as problem:
             raise MalformedHistory(problem.problem, field="time", hint=problem.hint) from problem
     if time is not None and type(time) is not int:
-        raise MalformedHistory(f"{brief(time)} is no time", field="time", hint="Use nanoseconds, as an integer")
+        raise MalformedHistory(
+            f"{brief(time)} is not a valid time", field="time", hint="Use nanoseconds, as an integer"
+        )
     return time
 
 
-def frozen(told: Mapping[str, Any], name: str, depth_max: int) -> Value:
-    """The value of that field, None where it is absent.
+def frozen(fields: Mapping[str, Any], name: str, depth_max: int) -> Value:
+    """Return the frozen value of the field `name`, or None if it is absent.
 
     Raises:
-        MalformedHistory: it is nested too deeply.
+        MalformedHistory: The value is nested too deeply.
     """
     try:
-        return freeze(told.get(name), depth_max=depth_max)
+        return freeze(fields.get(name), depth_max=depth_max)
     except MalformedHistory as problem:
         raise MalformedHistory(problem.problem, field=name, hint=problem.hint) from problem
 
 
 def brief(value: Any) -> str:
-    """A value as an error message quotes it."""
+    """Format a value for an error message, in at most 60 characters."""
     try:
-        told = to_json(value)
+        text = to_json(value)
     except RecursionError:
-        told = type(value).__name__
-    return told if len(told) <= 60 else told[:57] + "..."
+        text = type(value).__name__
+    return text if len(text) <= 60 else text[:57] + "..."

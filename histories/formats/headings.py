@@ -1,7 +1,7 @@
-"""What the columns of a table mean, as their names tell: `client`, `Worker` and `thread_id` all say who it was.
+"""Inference of each column's role from its name: `client`, `Worker` and `thread_id` all mean the process.
 
-Names meet in any letter case and spelling (`startTime`, `Start Time`, `start_time`), and may end in the unit of their times
-(`start_ms`). Others are named by whoever asks (`--columns process=machine,action=verb`).
+Matching ignores case and word separators (`startTime`, `Start Time`, `start_time`). A time column may end in its unit
+(`start_ms`). The user can assign other names with `--columns process=machine,action=verb`.
 """
 
 from __future__ import annotations
@@ -44,21 +44,21 @@ _SAID_BY: Final[Mapping[str, tuple[str, ...]]] = {
     "session": ("session", "session id"),
     "node": ("node", "server", "replica", "host", "endpoint", "server address"),
 }  # fmt: skip
-"""For each meaning the usual names, the surest first. `type` is what an event says, or else what an operation does."""
+"""The common column names for each role, most specific first. `type` is the event type, or else the action."""
 
 _EVENTS: Final = ("process", "type", "action", "key", "value", "expected", "result", "error", "time", "session", "node")
 _OPERATIONS: Final = (
     "start", "end", "duration", "process", "action", "key", "value", "expected", "result", "status", "error", "session", "node",
 )  # fmt: skip
 _ASKS: Final = {
-    "process": "who did it",
-    "type": "whether an event begins or ends an operation",
-    "action": "what was done",
-    "start": "when an operation began",
-    "end": "when it ended",
+    "process": "the client",
+    "type": "the event type (invoke, ok, fail or info)",
+    "action": "the operation's name",
+    "start": "the start time",
+    "end": "the end time",
 }
 _SILENT: Final = frozenset({"index", "extra", "unnamed0", "", "traceid", "spanid", "parentspanid"})
-"""Columns that nobody misses: numbers of rows and spans, and what our own frames have besides."""
+"""Columns that are ignored without a note: row numbers, span IDs, and the additional columns of `History.to_pandas`."""
 
 _UNITS: Final = {
     "s": ("s", "sec", "secs", "second", "seconds"),
@@ -69,27 +69,27 @@ _UNITS: Final = {
 _UNIT_OF: Final = {word: unit for unit, words in _UNITS.items() for word in words}
 _BESIDE_UNITS: Final = frozenset({"unix", "epoch", "in", "utc"})
 TIMES: Final = frozenset({"start", "end", "duration", "time"})
-"""What is told as a time."""
+"""The roles whose columns hold times."""
 
 
 class Headings:
-    """The places of the columns that mean something.
+    """The roles of a table's columns.
 
     Attributes:
-        names: all of them, as the table has them.
-        places: for each meaning the place of its column.
-        units: for each time the unit that its name tells.
-        tells_operations: whether a row is an operation with its begin and end; otherwise it is an event.
+        names: All column names, as written in the table.
+        places: The column index for each role.
+        units: For each time role, the unit given in the column's name.
+        has_operation_rows: Whether each row is an operation with a start and an end, as opposed to an event.
     """
 
-    def __init__(self, names: Sequence[str], asked: Mapping[str, str]) -> None:
+    def __init__(self, names: Sequence[str], requested: Mapping[str, str]) -> None:
         self.names = names
         self._words = [_words(name) for name in names]
         self._spelt = _first_places("".join(words) for words in self._words)
         self._timed = _first_places("".join(_without_unit(words)) for words in self._words)
         self._parts = _first_places(_plain(name.rpartition(".")[2]) if "." in name else "" for name in names)
         self.units: dict[str, str] = {}
-        self.places = {meaning: self._named(name) for meaning, name in by_meaning(asked).items()}
+        self.places = {meaning: self._named(name) for meaning, name in by_meaning(requested).items()}
         given = dict(self.places)
         has_type, *has_times = (
             meaning in given or self._found(meaning, given.values()) is not None
@@ -107,7 +107,7 @@ class Headings:
 
     @property
     def missing(self) -> str | None:
-        """What no column says that one has to say. Operations may be nobody's where nothing else could name a client."""
+        """A required role that has no column, or None. The process is optional for operations if no column is unused."""
         needed: tuple[str, ...] = ("action", "start", "end") if self.tells_operations else ("process", "type", "action")
         if "duration" in self.places and "end" not in self.places:
             needed = ("action", "start")
@@ -119,28 +119,28 @@ class Headings:
 
     @property
     def unused(self) -> list[str]:
-        """The names of columns that mean nothing here."""
+        """The names of the columns without a role."""
         used = {*self.places.values()}
         return [name for place, name in enumerate(self.names) if place not in used and _plain(name) not in _SILENT]
 
     def complaint(self) -> MalformedHistory:
-        """What the columns should be called."""
+        """Return the error for the missing column, with suggested names."""
         missing = self.missing or "action"
         usual = ", ".join(_SAID_BY[missing][:4])
         return MalformedHistory(
-            f"no column says {_ASKS[missing]}",
-            hint=f"Call it {usual}, or name it with --columns {missing}=NAME; "
+            f"no column found for {_ASKS[missing]}",
+            hint=f"Name it one of {usual}, or pass --columns {missing}=NAME; "
             f"the columns are {', '.join(name.strip() for name in self.names if name.strip())}",
         )
 
     def _found(self, meaning: str, taken: Collection[int]) -> int | None:
-        """The first column that is called so, of those that are not taken."""
+        """Return the first column not in `taken` that has a common name for the role."""
         spellings = [self._spelt, self._parts]
         if meaning in TIMES:
             spellings.insert(1, self._timed)
-        for spelt in spellings:
+        for normalized in spellings:
             for usual in _SAID_BY[meaning]:
-                place = spelt.get(usual.replace(" ", ""))
+                place = normalized.get(usual.replace(" ", ""))
                 if place is not None and place not in taken:
                     return place
         return None
@@ -157,34 +157,36 @@ class Headings:
         return same[0]
 
 
-def by_meaning(asked: Mapping[str, str]) -> dict[str, str]:
-    """Names of columns by what they mean; a meaning may be called as a column would be (`client` for `process`).
+def by_meaning(requested: Mapping[str, str]) -> dict[str, str]:
+    """Return the user's column names by canonical role. A role may be given by a synonym (`client` for `process`).
 
     Raises:
-        UsageError: there is no such meaning.
+        UsageError: A role is unknown.
     """
     found = {}
-    for called, name in asked.items():
+    for called, name in requested.items():
         usual = [
             meaning
             for meaning, names in _SAID_BY.items()
             if _plain(called) in {each.replace(" ", "") for each in names}
         ]
         if _plain(called) not in _SAID_BY and not usual:
-            raise UsageError(f"columns mean {', '.join(_SAID_BY)}; {called!r} is none of them")
+            raise UsageError(f"unknown column role {called!r}; use one of {', '.join(_SAID_BY)}")
         found[_plain(called) if _plain(called) in _SAID_BY else usual[0]] = name
     return found
 
 
 def name_of(meaning: str, names: Iterable[str]) -> str | None:
-    """The first of these names that usually means this."""
-    spelt = {_plain(name): name for name in names}
-    return next((spelt[usual] for each in _SAID_BY[meaning] if (usual := each.replace(" ", "")) in spelt), None)
+    """Return the best of `names` for a role, or None if none is a common name for it."""
+    normalized = {_plain(name): name for name in names}
+    return next(
+        (normalized[usual] for each in _SAID_BY[meaning] if (usual := each.replace(" ", "")) in normalized), None
+    )
 
 
-def _first_places(spelt: Iterable[str]) -> dict[str, int]:
+def _first_places(normalized: Iterable[str]) -> dict[str, int]:
     found: dict[str, int] = {}
-    for place, name in enumerate(spelt):
+    for place, name in enumerate(normalized):
         found.setdefault(name, place)
     return found
 
@@ -194,18 +196,18 @@ def _plain(name: str) -> str:
 
 
 def _words(name: str) -> list[str]:
-    """`startTime (ms)` as start, time, ms."""
+    """Split a name into lowercase words: `startTime (ms)` becomes start, time, ms."""
     apart = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", " ", name)
     return re.findall(r"[^\W_]+", apart.lower())
 
 
 def _without_unit(words: Sequence[str]) -> Sequence[str]:
-    kept = list(words)
-    while len(kept) > 1 and (kept[-1] in _UNIT_OF or kept[-1] in _BESIDE_UNITS):
-        kept.pop()
-    return kept
+    remaining = list(words)
+    while len(remaining) > 1 and (remaining[-1] in _UNIT_OF or remaining[-1] in _BESIDE_UNITS):
+        remaining.pop()
+    return remaining
 
 
 def _unit(words: Sequence[str]) -> str | None:
-    told = words[len(_without_unit(words)) :]
-    return next((_UNIT_OF[word] for word in told if word in _UNIT_OF), None)
+    suffix = words[len(_without_unit(words)) :]
+    return next((_UNIT_OF[word] for word in suffix if word in _UNIT_OF), None)

@@ -1,8 +1,8 @@
-"""What Jepsen means by the fields of an event, whether they are written as EDN or as JSON.
+"""Jepsen's conventions for event fields, shared by its EDN and JSON formats.
 
-A completion repeats what was asked for, an operation that was refused has failed, and a value may be `[key value]`
-(`pairs`). What upheld knows beyond that stands in fields of its own, which others pass over: the first event carries the
-header, and a yes or no that Jepsen has no place for is the `upheld/answer`.
+A completion repeats the invocation's value, a rejected operation is a `fail`, and a value may be `[key value]` (see
+`key_value_pairs`). upheld adds fields that other tools ignore: the first event carries the header, and `upheld/answer`
+holds a boolean result that Jepsen's conventions cannot express.
 """
 
 from __future__ import annotations
@@ -22,49 +22,51 @@ from .plain import ANSWER
 HEADER: Final = "upheld"
 PAIRS: Final = "pairs"
 _ENDS: Final = ("ok", "fail", "info")
-"""No set: what a damaged line has for its type may have no hash."""
+"""The completion types. This is a tuple because the type of a malformed event may be unhashable."""
 
 
-def add_jepsen(told: Mapping[str, Any], line: int, draft: Draft) -> None:
-    """Add the event that these fields tell.
+def add_jepsen(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
+    """Add the Jepsen event described by `fields` to `draft`.
 
     Raises:
-        MalformedHistory: a field is missing, or is not what it should be.
+        MalformedHistory: A field is missing or invalid.
     """
-    if HEADER in told or ANSWER in told or told.get("f") is None:
-        told = _translated(dict(told), draft)
-    if "process" not in told and told.get("type") in _ENDS and (draft.anonymous or not len(draft)):
-        _add_anonymous(told, line, draft)
+    if HEADER in fields or ANSWER in fields or fields.get("f") is None:
+        fields = _translated(dict(fields), draft)
+    if "process" not in fields and fields.get("type") in _ENDS and (draft.anonymous or not len(draft)):
+        _add_anonymous(fields, line, draft)
     else:
-        add_fields(told, line, draft)
+        add_fields(fields, line, draft)
 
 
-def _add_anonymous(told: Mapping[str, Any], line: int, draft: Draft) -> None:
-    """Add an operation of which only the end was written down, and not whose it was: it may have begun at any time before."""
+def _add_anonymous(fields: Mapping[str, Any], line: int, draft: Draft) -> None:
+    """Add an operation recorded only as a completion without a process. It may have been invoked at any earlier time."""
     if not len(draft):
         draft.anonymous = True
         draft.header = msgspec.structs.replace(draft.header, order="time")
-        draft.notes.append("no event names its process: each operation is a session of its own, begun when all began")
-    whose = {**told, "process": len(draft) // 2, "index": None}
-    asked = {"value": None} if str(told.get("f")) in READS else {}
-    add_fields({**whose, **asked, "type": "invoke", "time": 0}, line, draft)
-    add_fields({**whose, "time": len(draft)}, line, draft)
+        draft.notes.append(
+            "no event has a process: each operation is treated as its own session, invoked at the start of the history"
+        )
+    completion = {**fields, "process": len(draft) // 2, "index": None}
+    argument = {"value": None} if str(fields.get("f")) in READS else {}
+    add_fields({**completion, **argument, "type": "invoke", "time": 0}, line, draft)
+    add_fields({**completion, "time": len(draft)}, line, draft)
 
 
-def _translated(told: dict[str, Any], draft: Draft) -> dict[str, Any]:
-    if isinstance(header := told.pop(HEADER, None), Mapping):
+def _translated(fields: dict[str, Any], draft: Draft) -> dict[str, Any]:
+    if isinstance(header := fields.pop(HEADER, None), Mapping):
         about = dict(header)
         draft.pairs = bool(about.pop(PAIRS, False))
         add_header(about, draft)
-    if ANSWER in told:
-        told |= {"type": "ok", "value": told.pop(ANSWER)}
-    if told.get("f") is None and _is_transaction(told.get("value")):
-        told["f"] = TRANSACTION
-    return told
+    if ANSWER in fields:
+        fields |= {"type": "ok", "value": fields.pop(ANSWER)}
+    if fields.get("f") is None and _is_transaction(fields.get("value")):
+        fields["f"] = TRANSACTION
+    return fields
 
 
 def _is_transaction(value: Any) -> bool:
-    """Whether it is a list of micro-operations, such as `[:r 3 nil]`."""
+    """Return whether `value` is a list of micro-operations, such as `[:r 3 nil]`."""
     return isinstance(value, list | tuple) and all(
         isinstance(part, list | tuple) and part and isinstance(part[0], str) for part in value
     )

@@ -1,4 +1,4 @@
-"""Jepsen's events as JSON, one object a line or all in one array; an `index` in the first event tells them from ours.
+"""Jepsen's events as JSON, one object per line or in one array. The first event's `index` identifies the format.
 
 [
 {"index":0,"type":"invoke","process":0,"f":"read","value":["x",null],"time":120},
@@ -41,7 +41,7 @@ _NOTATION: Final = Notation(
 
 
 def recognise(head: bytes) -> bool:
-    """Whether the first object is an event with an index; ours need none."""
+    """Return whether the first object is an event with an index, which upheld's own format does not need."""
     if first := first_object(head):
         return type(whole(first.get("index"))) is int and "type" in first
     index = _INDEX.search(head.partition(b"}")[0]) if _BEGINS.match(head) else None
@@ -49,7 +49,6 @@ def recognise(head: bytes) -> bool:
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events."""
     draft.pairs = None
     if source.head().lstrip().startswith(b"["):
         read_array(source, draft, add_jepsen, add_jepsen_lines, answers=True)
@@ -58,10 +57,10 @@ def read(source: Source, draft: Draft) -> None:
 
 
 def write(history: Paged) -> Iterator[bytes]:
-    """An array with an object to each event, a line each; the header stands in the first.
+    """Yield an array with one object per event and line. The first object carries the header.
 
     Raises:
-        UsageError: there is no event.
+        UsageError: The history is empty.
     """
     return array_of(jepsen_lines(history, _NOTATION))
 

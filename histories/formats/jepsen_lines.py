@@ -1,6 +1,6 @@
-"""Events as Jepsen writes them, a line each, in EDN or in JSON.
+"""Writing events in Jepsen's conventions, one per line, as EDN or JSON.
 
-What upheld knows beyond that stands in fields of its own, which others pass over (`jepsen`).
+Information that Jepsen cannot express goes into extra fields that other tools ignore; see `events`.
 """
 
 from __future__ import annotations
@@ -27,20 +27,20 @@ from .plain import ANSWER
 from .spelling import optional, spelt, time_after
 
 _UNSAID: Final = ABSENT - 1
-"""The code of a field that an event does not have, where ABSENT is a null."""
+"""The code of an omitted field. In this module ABSENT is written as null."""
 _INVOKE, _OK, _FAIL = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.FAIL))
 
 
 class Notation(msgspec.Struct, frozen=True, kw_only=True):
-    """How a line is spelt.
+    """The syntax of an output line.
 
     Attributes:
-        begin: what stands before the index.
-        between: what stands between the items of a list.
-        name: the name of a field, with what stands before and after it.
-        value: any value.
-        word: what Jepsen has as a keyword: a type, an action, a process with a name.
-        transaction: a list of reads and writes.
+        begin: The text before the index.
+        between: The separator of list items.
+        name: Formats a field name, with its surrounding punctuation.
+        value: Formats any value.
+        word: Formats what Jepsen writes as a keyword: a type, an action or a named process.
+        transaction: Formats a list of reads and writes.
     """
 
     begin: str
@@ -52,13 +52,13 @@ class Notation(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def jepsen_lines(history: Paged, notation: Notation) -> Iterator[bytes]:
-    """The lines, many at a time. A client's event repeats what was asked for; where there are keys, a value is `[key value]`.
+    """Yield the lines in batches. A completion repeats its argument; if the history has keys, values are `[key value]`.
 
     Raises:
-        UsageError: there is no event to carry the header, or an extra field has the name of a field.
+        UsageError: There is no event to carry the header, or an extra field has the name of a standard field.
     """
     if not len(history):
-        raise UsageError("a history without events cannot be written so; write JSON Lines")
+        raise UsageError("this format cannot store an empty history; use JSON Lines")
     history = history.in_order()
     pairs = any((page.columns.key[page.columns.is_client()] != ABSENT).any() for page in history.pages())
     header = header_fields(history.header) | {PAIRS: pairs}
@@ -66,67 +66,67 @@ def jepsen_lines(history: Paged, notation: Notation) -> Iterator[bytes]:
 
 
 def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterator[bytes]:
-    """The lines of a page; the first of all carries the header."""
+    """Yield the lines of one page. The history's first line carries the header."""
     columns, pairs, shift = page.columns, header[PAIRS], page.first - page.before
     name, table = notation.name, columns.values
-    clients, rows, asked = columns.is_client(), np.arange(len(columns.index)), _asked(columns)
-    answer, value = _answers(columns, clients, asked)
-    refused = np.isin(answer, [code for code, each in enumerate(table) if each is False])
+    clients, rows, invocation = columns.is_client(), np.arange(len(columns.index)), _asked(columns)
+    result, value = _answers(columns, clients, invocation)
+    refused = np.isin(result, [code for code, each in enumerate(table) if each is False])
     unusual = columns.errors.keys() | columns.extras.keys()
 
-    def said(code: int, spell: Callable[[Value], str] = notation.value) -> str:
-        return spell(None if code == ABSENT else table[code])
+    def format_code(code: int, formatter: Callable[[Value], str] = notation.value) -> str:
+        return formatter(None if code == ABSENT else table[code])
 
-    def valued(code: int) -> str:
-        code, way = divmod(code, 4)
-        text = said(code, notation.transaction if way & 2 else notation.value) if code != _UNSAID else ""
-        return f"{text}]" if pairs and way & 1 else text and name("value") + text
+    def format_value(code: int) -> str:
+        code, flags = divmod(code, 4)
+        text = format_code(code, notation.transaction if flags & 2 else notation.value) if code != _UNSAID else ""
+        return f"{text}]" if pairs and flags & 1 else text and name("value") + text
 
     def rest(row: int) -> str:
         index = int(columns.index[row])
         if row + shift and index not in unusual:
             return "}\n"
-        told: dict[str, Any] = {"error": columns.errors[index]} if index in columns.errors else {}
-        told |= {} if row + shift else {HEADER: header}
+        fields: dict[str, Any] = {"error": columns.errors[index]} if index in columns.errors else {}
+        fields |= {} if row + shift else {HEADER: header}
         extra = columns.extras.get(index, NOTHING)
         if taken := (FIELDS | {HEADER, ANSWER}) & extra.keys():
-            raise UsageError(f"an extra field cannot be called {min(taken)!r}: that is a field of its own")
-        return "".join(name(each) + notation.value(inner) for each, inner in {**told, **extra}.items()) + "}\n"
+            raise UsageError(f"an extra field cannot be called {min(taken)!r}: the name is reserved")
+        return "".join(name(each) + notation.value(inner) for each, inner in {**fields, **extra}.items()) + "}\n"
 
-    told = (
+    fields = (
         (rows, lambda row: f"{notation.begin}{row + shift}"),
         (np.where(refused, _FAIL, columns.kind), optional(name("type"), KINDS, notation.word)),
         (columns.process, optional(name("process"), columns.processes, notation.word)),
         (columns.action, optional(name("f"), columns.actions, notation.word)),
-        (answer, lambda code: "" if code == _UNSAID else name(ANSWER) + said(code)),
+        (result, lambda code: "" if code == _UNSAID else name(ANSWER) + format_code(code)),
         (
-            np.where(clients & pairs, columns.key[asked], _UNSAID),
-            lambda key: "" if key == _UNSAID else f"{name('value')}[{said(key)}{notation.between}",
+            np.where(clients & pairs, columns.key[invocation], _UNSAID),
+            lambda key: "" if key == _UNSAID else f"{name('value')}[{format_code(key)}{notation.between}",
         ),
-        (4 * value + 2 * columns.does({TRANSACTION}) + clients, valued),
+        (4 * value + 2 * columns.does({TRANSACTION}) + clients, format_value),
         (np.where(clients, ABSENT, columns.key), optional(name("key"), table, notation.value)),
         (columns.time, time_after(name("time"))),
         (columns.session, optional(name("session"), columns.sessions, notation.value)),
         (columns.node, optional(name("node"), columns.nodes, notation.value)),
         (rows, rest),
     )
-    return spelt(*((codes[page.before :], spell) for codes, spell in told))
+    return spelt(*((codes[page.before :], formatter) for codes, formatter in fields))
 
 
 def _asked(columns: Columns) -> Rows:
-    """For each row that in which its process asked last, or the row itself."""
+    """Return for each row the row of its process's latest invocation, or the row itself if there is none."""
     rows = sorted_by(columns.process)
     last = np.maximum.accumulate(np.where(columns.kind[rows] == _INVOKE, np.arange(len(rows)), 0))
-    asked = np.empty(len(rows), dtype=np.int64)
-    is_its = (columns.process[rows[last]] == columns.process[rows]) & (columns.kind[rows[last]] == _INVOKE)
-    asked[rows] = np.where(is_its, rows[last], rows)
-    return asked
+    invocation = np.empty(len(rows), dtype=np.int64)
+    is_found = (columns.process[rows[last]] == columns.process[rows]) & (columns.kind[rows[last]] == _INVOKE)
+    invocation[rows] = np.where(is_found, rows[last], rows)
+    return invocation
 
 
-def _answers(columns: Columns, clients: npt.NDArray[np.bool_], asked: Rows) -> tuple[Rows, Rows]:
-    """The codes of a yes, a no or nothing that Jepsen has no place for, and of the values that it has."""
-    argument = columns.value[asked].astype(np.int64)
+def _answers(columns: Columns, clients: npt.NDArray[np.bool_], invocation: Rows) -> tuple[Rows, Rows]:
+    """Return the codes for `upheld/answer` (a boolean or null result) and for `value` in each row."""
+    argument = columns.value[invocation].astype(np.int64)
     value = np.where(columns.value == ABSENT, np.where(clients, argument, _UNSAID), columns.value)
     plain = [ABSENT, *(code for code, each in enumerate(columns.values) if each is None or isinstance(each, bool))]
-    is_answer = clients & (columns.kind == _OK) & np.isin(value, plain) & ~columns.does(READS)
-    return np.where(is_answer, value, _UNSAID), np.where(is_answer, argument, value)
+    needs_field = clients & (columns.kind == _OK) & np.isin(value, plain) & ~columns.does(READS)
+    return np.where(needs_field, value, _UNSAID), np.where(needs_field, argument, value)

@@ -1,4 +1,4 @@
-r"""What Jepsen prints for people: its log, in the file and on the terminal, and the `history.txt` of a stored test.
+r"""Jepsen's text output: its log, from a file or the terminal, and the `history.txt` of a stored test.
 
     INFO  jepsen.util - 0\t:invoke\t:cas\t[0 1]
     INFO [2017-03-30 22:38:59,289] jepsen worker 0 - jepsen.util 0\t:fail\t:cas\t[0 1]
@@ -6,8 +6,9 @@ r"""What Jepsen prints for people: its log, in the file and on the terminal, and
     INFO\t[jepsen worker 0] jepsen.print: 0\t:invoke\t:read\tnil
     3\t:info\t:write\t7\t:timed-out
 
-After the value may stand what went wrong; of a client that was not answered it may stand in its place, as a keyword. A
-failed cas did not find the old value. Where tabs became spaces, the value ends where its form does.
+An error may follow the value. In a client's `fail` or `info`, an error keyword may replace the value. A failed cas did
+not
+find the old value. If tabs were converted to spaces, the value ends with its EDN form.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ from .native_lines import NativeLines
 NAME = "jepsen-log"
 
 _LOGGER: Final = re.compile(r"(?:^|\s)jepsen\.(?:util|print)(?:\s*[:-])?\s+")
-"""Who tells events in a log; what stands before is a time, a level and a thread, in an order that changed."""
+"""The names of the loggers that print events. The time, level and thread before them vary by Jepsen version."""
 _EVENT: Final = re.compile(
     r"""(?P<process>\d+|:[\w-]+)\s+:(?P<type>[\w-]+)\s+
         (?::(?P<f>[^\s,;()\[\]{}"]+)|(?=[\["(]|nil\b))\s*(?P<rest>.*)""",
@@ -38,12 +39,12 @@ _UNANSWERED: Final = frozenset({Kind.FAIL, Kind.INFO})
 
 
 def recognise(head: bytes) -> bool:
-    """Whether one of the first lines is such a line."""
+    """Return whether any line of `head` is a Jepsen event."""
     return any(_event(line.decode(errors="replace")) for line in head.split(b"\n"))
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events; lines of other loggers are passed over, and counted in a note."""
+    """Add the events to `draft`. Lines from other loggers are ignored, and counted in a note."""
     draft.pairs = None
     others = 0
 
@@ -57,23 +58,23 @@ def read(source: Source, draft: Draft) -> None:
 
     read_lines(source, draft, line, natively=NativeLines("log", count=count), closed=False)
     if others:
-        draft.notes.append(f"passed over {others} lines of the log that are no events")
+        draft.notes.append(f"ignored {others} log lines that are not events")
 
 
 def _line(raw: bytes, number: int, draft: Draft, *, may_be_torn: bool) -> bool:
-    """Add the event of this line; whether there was one."""
+    """Add the event on this line, and return whether there was one."""
     match = _event(raw.decode(errors="replace"))
     if match is None:
         if may_be_torn:
-            raise MalformedHistory("no event")
+            raise MalformedHistory("not an event")
         return False
     if "\ufffd" in match.string:
-        decode(raw)  # it says what is wrong
+        decode(raw)  # raises an error that describes the invalid bytes
     kind, process, depth_max = kind_of(match["type"]), _process(match["process"]), draft.limits.depth_max
     action, rest = match["f"], match["rest"].strip()
-    if action is None:  # a fault that is a list of words, or has no name
-        told, rest = split_edn(rest)
-        action, rest = fault(parse_edn(told, depth_max=depth_max)), rest.strip()
+    if action is None:  # a fault named by a list of words, or unnamed
+        form, rest = split_edn(rest)
+        action, rest = fault(parse_edn(form, depth_max=depth_max)), rest.strip()
     value: Any
     value, error = _value_and_error(rest, depth_max)
     if error is None and kind in _UNANSWERED and type(process) is int and rest.startswith(":"):
@@ -83,7 +84,7 @@ def _line(raw: bytes, number: int, draft: Draft, *, may_be_torn: bool) -> bool:
 
 
 def _event(text: str) -> re.Match[str] | None:
-    """The event in a line: all that it is, or what stands behind the name of its logger."""
+    """Match the event in a line, either from its start or after the logger's name."""
     if found := _EVENT.match(text):
         return found
     logger = _LOGGER.search(text)
@@ -94,26 +95,26 @@ def _process(text: str) -> Process:
     if text.startswith(":"):
         return text[1:]
     if len(text) > 18:
-        raise MalformedHistory(f"a process of {len(text)} digits", field="process")
+        raise MalformedHistory(f"a process number with {len(text)} digits is too long", field="process")
     return int(text)
 
 
 def _value_and_error(rest: str, depth_max: int) -> tuple[Any, Value]:
-    """What stands after the action: a value, and perhaps what went wrong, which is EDN or any text."""
-    told, _, wrong = rest.partition("\t")
-    if not told:
+    """Parse the text after the action: a value and an optional error, which is EDN or free text."""
+    form, _, error = rest.partition("\t")
+    if not form:
         return MISSING, None
     try:
-        value = parse_edn(told, depth_max=depth_max)
+        value = parse_edn(form, depth_max=depth_max)
     except MalformedHistory:
-        told, more = split_edn(told)
-        if wrong or not more.strip():
+        form, more = split_edn(form)
+        if error or not more.strip():
             raise
-        value, wrong = parse_edn(told, depth_max=depth_max), more
-    wrong = wrong.strip()
-    if not wrong:
+        value, error = parse_edn(form, depth_max=depth_max), more
+    error = error.strip()
+    if not error:
         return value, None
     try:
-        return value, parse_edn(wrong, depth_max=depth_max)
+        return value, parse_edn(error, depth_max=depth_max)
     except MalformedHistory:
-        return value, wrong
+        return value, error

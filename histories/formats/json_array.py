@@ -1,11 +1,11 @@
-"""One JSON array of events, with the fields of JSON Lines; its first object may be a header, too.
+"""A JSON array of events with the same fields as JSON Lines. The first object may be a header.
 
 [
 {"process":0,"type":"invoke","f":"write","value":7},
 {"process":0,"type":"ok","f":"write"}
 ]
 
-It may be a field of an object that says more: `{"run":3,"events":[...]}`.
+The array may be a field of a larger object: `{"run":3,"events":[...]}`.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ NAME = "json"
 
 _BEGINS: Final = re.compile(rb"\s*\[\s*\{\s*[\"}]")
 LIST: Final = re.compile(rb'"\s*:\s*(?=\[\s*\{)')
-"""What stands before a list of objects that is a field of an object."""
+"""The end of an object key whose value is an array of objects."""
 _BETWEEN: Final = re.compile(r"[\s,]*")
 _NEXT: Final = b",\n"
 _JSON: Final = json.JSONDecoder()
@@ -40,37 +40,34 @@ Add: TypeAlias = Callable[[dict[str, Any], int, Draft], None]
 
 
 def recognise(head: bytes) -> bool:
-    """Whether it begins with an array that holds an object."""
+    """Return whether `head` starts with an array of objects."""
     return _BEGINS.match(head) is not None
 
 
 def list_in(head: bytes) -> int:
-    """Where in an object that begins like this a list of events begins; 0 where there is none."""
-    text = head.decode(
-        "latin-1"
-    )  # a character to each byte, so that places are the same; what is no ASCII does not matter
+    """Return the offset of an array of events inside the object that `head` starts, or 0 if there is none."""
+    text = head.decode("latin-1")  # one character per byte preserves offsets; non-ASCII text is irrelevant here
     for match in LIST.finditer(head) if text.lstrip().startswith("{") else ():
         try:
-            told, _ = _JSON.raw_decode(text, text.index("{", match.end()))
+            first, _ = _JSON.raw_decode(text, text.index("{", match.end()))
         except (ValueError, RecursionError):
             continue
-        if {"process", "type", "f"} <= told.keys() or "upheld" in told:
+        if {"process", "type", "f"} <= first.keys() or "upheld" in first:
             return match.end()
     return 0
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events of the array."""
     read_array(source, draft, add_object, add_json_lines)
 
 
 def write(history: Paged) -> Iterator[bytes]:
-    """An array of the header and the events, a line each."""
+    """Yield an array of the header and the events, one per line."""
     return array_of(jsonl.write(history))
 
 
 def array_of(lines: Iterable[bytes]) -> Iterator[bytes]:
-    """An array of objects, which come as lines, one or many at a time."""
+    """Wrap batches of JSON lines in an array."""
     before = b"[\n"
     for objects in lines:
         yield before + objects[:-1].replace(b"\n", _NEXT)
@@ -79,10 +76,10 @@ def array_of(lines: Iterable[bytes]) -> Iterator[bytes]:
 
 
 def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce, *, answers: bool = False) -> None:
-    """Add each object of one array, however it is spread over lines; those that have a line each, at once.
+    """Add each object of one array, with any line layout. Objects that have a line each are added in bulk.
 
     Raises:
-        MalformedHistory: this is no array of objects, or one of them is broken and the draft is not lenient.
+        MalformedHistory: The file is not an array of objects, or an object is malformed and reading is not lenient.
     """
     array = _Array(draft, add, at_once, line=source.number + 1, is_enclosed=source.is_enclosed)
 
@@ -91,7 +88,7 @@ def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce, *, answe
         try:
             text.extend(decode_lines([line], number) for number, line in enumerate(lines, first))
         except MalformedHistory:
-            array.take("".join(text), is_last=True)  # what is wrong before that line is said first
+            array.take("".join(text), is_last=True)  # report errors on earlier lines first
             raise
         array.take("".join(text))
 
@@ -103,9 +100,9 @@ def read_array(source: Source, draft: Draft, add: Add, at_once: AtOnce, *, answe
 
 
 class _Array:
-    """An array that is read piece by piece.
+    """An incremental reader of a JSON array.
 
-    What has begun and not ended waits for more text, and is looked at again when there is twice as much of it.
+    An incomplete object is buffered, and parsed again when the buffer has doubled in size.
     """
 
     def __init__(self, draft: Draft, add: Add, at_once: AtOnce, *, line: int, is_enclosed: bool) -> None:
@@ -116,7 +113,7 @@ class _Array:
         self._is_open, self._is_closed = False, False
 
     def take_lines(self, lines: Sequence[bytes], first: int, draft: Draft) -> bool:
-        """Add the objects of these lines at once; whether each had a line, and none asks for a closer look."""
+        """Try to add these lines in bulk, which requires one plain event per line. Return whether they were added."""
         *objects, rest = b"".join(lines).split(_NEXT)
         if not self.is_between() or rest or len(objects) != len(lines) or not self._at_once(objects, first, draft):
             return False
@@ -124,16 +121,16 @@ class _Array:
         return True
 
     def is_between(self) -> bool:
-        """Whether an object may begin here."""
+        """Return whether the reader is between two elements of the array."""
         return self._is_open and not self._is_closed and not self._size
 
     def count(self, lines: int, events: int) -> None:
-        """Go on behind what was added at once."""
+        """Advance past the lines and events that the fast path has read."""
         self._line += lines
         self._event += events
 
     def take(self, piece: str, *, is_last: bool = False) -> None:
-        """Add the objects that end in this piece."""
+        """Add the objects that end in `piece`."""
         self._more.append(piece)
         self._size += len(piece)
         if self._size > self._draft.limits.line_bytes_max + PIECE_BYTES:
@@ -152,16 +149,16 @@ class _Array:
         self._wanted = 2 * self._size
 
     def end(self) -> None:
-        """Refuse an array that has no end, or leave out what has begun in it."""
+        """Finish reading. An unclosed array or object is an error, or is skipped if reading is lenient."""
         self._read()
         if self._text:
             self._event += 1
             self._refuse(_broken(self._text))
         elif not self._is_closed:
-            self._refuse(MalformedHistory("the array has no end", hint="Its writer was probably stopped in the middle"))
+            self._refuse(MalformedHistory("the array is not closed", hint="The writer was probably interrupted"))
 
     def _end_of_next(self, at: int) -> int:
-        """Where the text ends that could be read from here: space, a bracket, or an object, which is added."""
+        """Consume whitespace, a bracket or an object (which is added) at offset `at`, and return the offset after it."""
         if self._is_closed and self._is_enclosed:
             return self._outside(at)
         begin = self._skip(at)
@@ -185,14 +182,16 @@ class _Array:
         return end
 
     def _outside(self, at: int) -> int:
-        """Pass over what the object around the list says after it."""
+        """Skip the rest of the object that encloses the array."""
         if list_in(b"{" + self._text[at:].encode()):
-            raise MalformedHistory("a second list of events", line=self._line, hint="Write each to a file of its own")
+            raise MalformedHistory(
+                "found a second list of events", line=self._line, hint="Put each list in its own file"
+            )
         return len(self._text)
 
     def _skip(self, at: int) -> int:
         match = _BETWEEN.match(self._text, at)
-        assert match is not None, "it matches nothing, too"
+        assert match is not None, "the pattern matches the empty string"
         self._line += match[0].count("\n")
         return match.end()
 
@@ -208,9 +207,9 @@ class _Array:
 
 
 def _broken(text: str) -> MalformedHistory:
-    """What is wrong with an object that begins here."""
+    """Return the error for `text`, which was found where an object was expected."""
     try:
         decode_object(text.encode())
     except MalformedHistory as problem:
         return problem
-    return MalformedHistory(f"{brief(text)} stands where no event can", hint="One array of objects is expected")
+    return MalformedHistory(f"unexpected {brief(text)}", hint="The file must be one array of objects")

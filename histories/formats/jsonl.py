@@ -1,12 +1,12 @@
-"""The native format: JSON Lines, one event a line, and an optional header line that says `"upheld": 1`.
+"""upheld's own format: JSON Lines with one event per line, after an optional header line with `"upheld": 1`.
 
     {"upheld":1,"system":"raft-kv","seed":7}
     {"process":0,"type":"invoke","f":"write","key":"x","value":7,"time":120}
     {"process":0,"type":"ok","f":"write","key":"x","time":380}
 
-`process`, `type` and `f` are required; `key`, `value`, `time`, `session`, `node` and `error` are
-optional; any other field survives as `extra`. Where every event has an `index` of its own, that is their order; otherwise
-the order of lines is.
+`process`, `type` and `f` are required. `key`, `value`, `time`, `session`, `node` and `error` are optional, and any
+other
+field is preserved in `extra`. Events are ordered by `index` if each has a distinct one, and otherwise by line.
 """
 
 from __future__ import annotations
@@ -47,31 +47,31 @@ _HEADER_TYPES: Final[Mapping[str, type]] = {
     "note": str,
 }
 _LONG_LINE: Final = re.compile(rb'\{(?:"upheld"\s*:|(?:(?!"\s*:\s*\[\s*\{).)*?"type"\s*:\s*"(?:invoke|ok|fail|info)")')
-"""How a first line begins that is longer than what it is recognised by, and has no list of events in it."""
+"""The start of a first line that is too long to parse for format detection and contains no array of events."""
 
 _CHOICES: Final = {"order": ("lines", "time"), "nil_read": ("absent", "unknown")}
 
 
 def recognise(head: bytes) -> bool:
-    """Whether the first line is a header, or an object with the fields of an event."""
+    """Return whether the first line is a header or an event."""
     line, end, _ = head.lstrip().partition(b"\n")
     try:
-        told = msgspec.json.decode(line)
+        fields = msgspec.json.decode(line)
     except (msgspec.DecodeError, ValueError, RecursionError):
         return not end and _LONG_LINE.match(line) is not None
-    return isinstance(told, dict) and ("upheld" in told or {"process", "type", "f"} <= told.keys())
+    return isinstance(fields, dict) and ("upheld" in fields or {"process", "type", "f"} <= fields.keys())
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events of the lines, and the header where the first line is one."""
+    """Add the events to `draft`, and the header if the first line is one."""
     read_lines(source, draft, _line, add_json_lines, natively=NativeLines("json"))
 
 
 def write(history: Paged) -> Iterator[bytes]:
-    """The header, then a line to each event, as `encode_event` has it.
+    """Yield the header, then one line per event in the format of `encode_event`.
 
     Raises:
-        UsageError: an extra field has the name of a field.
+        UsageError: An extra field has the name of a standard field.
     """
     yield encode_header(history.header)
     for page in history.pages():
@@ -81,8 +81,8 @@ def write(history: Paged) -> Iterator[bytes]:
 def _lines(columns: Columns) -> Iterator[bytes]:
     def rest(index: int) -> str:
         error = columns.errors.get(index)
-        told = _with_extra({} if error is None else {"error": error}, columns.extras.get(index, NOTHING))
-        return f",{to_json(told)[1:-1]}"
+        fields = _with_extra({} if error is None else {"error": error}, columns.extras.get(index, NOTHING))
+        return f",{to_json(fields)[1:-1]}"
 
     return spelt(
         (columns.process, lambda code: f'{{"process":{to_json(columns.processes[code])}'),
@@ -98,100 +98,106 @@ def _lines(columns: Columns) -> Iterator[bytes]:
 
 
 def encode_header(header: Header) -> bytes:
-    """The header as a line, with its end; what it does not say is left out."""
+    """Encode `header` as a line with its newline. Fields with default values are omitted."""
     return to_json(header_fields(header)).encode() + b"\n"
 
 
 def header_fields(header: Header) -> dict[str, Any]:
-    """The header as an object; what it does not say is left out."""
-    told: dict[str, Any] = {"upheld": VERSION}
+    """Return `header` as a JSON object. Fields with default values are omitted."""
+    fields: dict[str, Any] = {"upheld": VERSION}
     for name in Header.__struct_fields__:
         value = getattr(header, name)
         if name != "extra" and value != getattr(EMPTY_HEADER, name):
-            told[name] = value
-    return _with_extra(told, header.extra)
+            fields[name] = value
+    return _with_extra(fields, header.extra)
 
 
 def encode_event(event: Event) -> bytes:
-    """The event as a line, with its end; fields in fixed order, absent ones left out.
+    """Encode `event` as a line with its newline. Fields have a fixed order, and absent ones are omitted.
 
     Raises:
-        UsageError: an extra field has the name of a field.
+        UsageError: An extra field has the name of a standard field.
     """
-    told: dict[str, Any] = {"process": event.process, "type": event.kind, "f": event.action}
+    fields: dict[str, Any] = {"process": event.process, "type": event.kind, "f": event.action}
     if event.key is not None:
-        told["key"] = event.key
+        fields["key"] = event.key
     if not isinstance(event.value, Missing):
-        told["value"] = event.value
+        fields["value"] = event.value
     for name in ("time", "session", "node", "error"):
         if (value := getattr(event, name)) is not None:
-            told[name] = value
-    return to_json(_with_extra(told, event.extra)).encode() + b"\n"
+            fields[name] = value
+    return to_json(_with_extra(fields, event.extra)).encode() + b"\n"
 
 
 def decode_object(line: bytes) -> dict[str, Any]:
-    """The JSON object of a line.
+    """Decode a line as a JSON object.
 
     Raises:
-        MalformedHistory: it holds none; the text says what it holds.
+        MalformedHistory: The line is not a JSON object. The message says what it is instead.
     """
     text = decode(line)
     try:
-        told = msgspec.json.decode(text)
+        fields = msgspec.json.decode(text)
     except RecursionError as error:
         raise MalformedHistory(
-            "a value is nested far too deeply", hint="Flatten it; values may be nested to Limits(depth_max=...)"
+            "a value is nested far too deeply", hint="Flatten it; the maximum depth is set by Limits(depth_max=...)"
         ) from error
     except (msgspec.DecodeError, ValueError) as error:
-        raise MalformedHistory(f"not JSON: {error}", hint="One JSON object a line is expected") from error
-    if not isinstance(told, dict):
-        raise MalformedHistory(f"not an object, but {brief(told)}", hint="One JSON object a line is expected")
-    return told
+        raise MalformedHistory(f"not JSON: {error}", hint="Write one JSON object per line") from error
+    if not isinstance(fields, dict):
+        raise MalformedHistory(f"expected an object, got {brief(fields)}", hint="Write one JSON object per line")
+    return fields
 
 
-def _with_extra(told: dict[str, Any], extra: Map) -> dict[str, Any]:
+def _with_extra(fields: dict[str, Any], extra: Map) -> dict[str, Any]:
     if not extra:
-        return told
+        return fields
     if taken := sorted((FIELDS | {"upheld"}) & extra.keys()):
-        raise UsageError(f"an extra field cannot be called {taken[0]!r}: that is a field of its own")
-    return {**told, **extra}
+        raise UsageError(f"an extra field cannot be called {taken[0]!r}: the name is reserved")
+    return {**fields, **extra}
 
 
 def _line(line: bytes, number: int, draft: Draft) -> None:
     add_object(decode_object(line), number, draft)
 
 
-def add_object(told: dict[str, Any], line: int, draft: Draft) -> None:
-    """Add what this object is: a header, or an event.
+def add_object(fields: dict[str, Any], line: int, draft: Draft) -> None:
+    """Add a header or event object to `draft`.
 
     Raises:
-        MalformedHistory: it is neither.
+        MalformedHistory: The object is neither.
     """
-    if "upheld" in told and "type" not in told:
-        add_header(told, draft)
+    if "upheld" in fields and "type" not in fields:
+        add_header(fields, draft)
     else:
-        add_fields(told, line, draft)
+        add_fields(fields, line, draft)
 
 
-def add_header(told: dict[str, Any], draft: Draft) -> None:
-    """Take in what is said about the history as a whole.
+def add_header(fields: dict[str, Any], draft: Draft) -> None:
+    """Set the header of `draft` from `fields`.
 
     Raises:
-        MalformedHistory: a field is not what it should be, or events or another header stand before it.
+        MalformedHistory: A field is invalid, or an event or another header came first.
     """
     if draft.header is not EMPTY_HEADER or len(draft):
-        raise MalformedHistory("a second header", hint="Only the first line may be a header; split the file here")
-    if whole(version := told.get("upheld")) != VERSION or isinstance(version, bool):
-        raise MalformedHistory(f"format {brief(version)}; this upheld reads format {VERSION}", field="upheld")
+        raise MalformedHistory("found a second header", hint="Only the first line may be a header; split the file here")
+    if whole(version := fields.get("upheld")) != VERSION or isinstance(version, bool):
+        raise MalformedHistory(
+            f"unsupported format version {brief(version)}; this release reads version {VERSION}", field="upheld"
+        )
     depth_max = draft.limits.depth_max
-    known: dict[str, Any] = {name: told[name] for name in _HEADER_TYPES if told.get(name) is not None}
+    known: dict[str, Any] = {name: fields[name] for name in _HEADER_TYPES if fields.get(name) is not None}
     for name, value in known.items():
         if type(value) is not _HEADER_TYPES[name]:
-            raise MalformedHistory(f"{brief(value)} is no {_HEADER_TYPES[name].__name__}", field=name)
+            raise MalformedHistory(f"{brief(value)} is not of type {_HEADER_TYPES[name].__name__}", field=name)
     for name, choices in _CHOICES.items():
         if known.get(name, choices[0]) not in choices:
-            raise MalformedHistory(f"unknown: {brief(known[name])}", field=name, hint=f"Use {' or '.join(choices)}")
-    if "initial" in told:
-        known["initial"] = frozen(told, "initial", depth_max)
-    rest = {name: frozen(told, name, depth_max) for name in told if name not in {*_HEADER_TYPES, "initial", "upheld"}}
+            raise MalformedHistory(
+                f"unknown value {brief(known[name])}", field=name, hint=f"Use {' or '.join(choices)}"
+            )
+    if "initial" in fields:
+        known["initial"] = frozen(fields, "initial", depth_max)
+    rest = {
+        name: frozen(fields, name, depth_max) for name in fields if name not in {*_HEADER_TYPES, "initial", "upheld"}
+    }
     draft.header = Header(**known, extra=Map(rest))

@@ -1,4 +1,4 @@
-"""Key-value histories, one EDN map a line, in which a key that was never written reads as the empty string.
+"""Key-value histories with one EDN map per line, in which an unwritten key reads as the empty string.
 
 {:process 0, :type :invoke, :f :append, :key "4", :value "x 0 1 y"}
 {:process 0, :type :ok, :f :get, :key "7", :value ""}
@@ -28,18 +28,18 @@ _FIRST: Final = re.compile(
 
 
 def recognise(head: bytes) -> bool:
-    """Whether the first line is such a map."""
+    """Return whether the first line is an EDN event with a `:key` and no `:index`."""
     return _FIRST.match(head) is not None
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events; every key is the empty string at first."""
+    """Add the events to `draft`, with the empty string as the initial value of every key."""
     draft.header = msgspec.structs.replace(draft.header, initial="")
     read_lines(source, draft, _line, natively=NativeLines("edn"))
 
 
 def _line(line: bytes, number: int, draft: Draft) -> None:
-    told = parse_edn(decode(line), depth_max=draft.limits.depth_max + 1)
-    if not isinstance(told, Map):
-        raise MalformedHistory("not a map", hint="One map a line is expected, such as {:process 0, :type :invoke, ...}")
-    add_fields(told, number, draft)
+    fields = parse_edn(decode(line), depth_max=draft.limits.depth_max + 1)
+    if not isinstance(fields, Map):
+        raise MalformedHistory("not a map", hint="Write one map per line, such as {:process 0, :type :invoke, ...}")
+    add_fields(fields, number, draft)

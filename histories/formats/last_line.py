@@ -1,9 +1,13 @@
-"""The last line of a file, where it has no end: whoever wrote it may have been stopped, and 12 be what there is of 123.
+"""Detection of a truncated last line. If a file does not end in a newline, a final 12 may be the start of 123.
 
-What clients only pass on was said before. So where nothing was that begins with 12 and is longer, the line is believed: either
-it is whole, or it tells of a value that nobody wrote, and is as wrong. A count may be anything, and is never believed.
+If clients only store and return values, every returned value appeared earlier in the history. So if no earlier value
+starts
+with 12 and is longer, the line is accepted: either it is complete, or it reports a value that was never written and is
+wrong in
+any case. A computed result, such as a count, can be anything, so it is never accepted.
 
-Lenient readers take 12 for 123 where nothing else begins so: whatever it was, it is right only if it was that.
+A lenient reader completes 12 to 123 if that is the only value starting with 12, since no other completion could be
+correct.
 """
 
 from __future__ import annotations
@@ -21,38 +25,38 @@ from ..values import Value, same, to_json
 from .cells import word_of
 from .codec import Draft
 from .headings import TIMES
-from .row_reader import READING
+from .outcomes import READING
 
-TORN: Final = "End the line if it is whole; --lenient leaves it out"
-"""What to do where it may go on."""
+TORN: Final = "If the line is complete, add a newline; otherwise pass --lenient to skip it"
+"""The hint for a last line that may be truncated."""
 _LAST_WORD: Final = re.compile(r"(?<![^\s,;()\[\]{}\"])[^\s,;()\[\]{}\"]++$")
 _TIME: Final = "time="
 PASSING_ON: Final = READING | {"write", "put", "set", "store", "w", "cas", "delete", "enqueue", "dequeue"}
-"""What clients do whose answers nobody computes."""
+"""The actions whose results are stored values, as opposed to computed ones."""
 _ALWAYS: Final = frozenset({"null", "nil", "true", "false"})
-"""What a client may have found though nobody said so before."""
+"""The values that an operation can return without their having been written."""
 _VALUES: Final = frozenset({"key", "value", "expected", "result"})
-"""The columns that hold values."""
+"""The column roles that hold values."""
 
 
 class TornWord(NamedTuple):
-    """A word that may be a part of a longer one, and that one, where no other begins so; else ""."""
+    """A possibly truncated word, and its only possible completion (or "" if there is not exactly one)."""
 
     word: str
     whole: str
 
     def told(self) -> str:
-        """What a lenient reader took it for."""
-        return f"the last line is torn: {self.word} is taken for {self.whole}, since no other value begins so"
+        """Return the note that a lenient reader adds after completing the word."""
+        return f"the last line is truncated: {self.word} is read as {self.whole}, the only value with that prefix"
 
 
 def cut_word(line: str, event: Event, draft: Draft) -> TornWord | None:
-    """The word at the end of a line that may be a part of a longer one; None where it is whole, or what it lacks says nothing.
+    """Return the last word of `line` if it may be truncated, or None if it is complete or a truncation would not matter.
 
     Args:
-        line: without an end.
-        event: what it says.
-        draft: what was said before it.
+        line: The last line, which has no newline.
+        event: The event parsed from it.
+        draft: The preceding events.
     """
     match = _LAST_WORD.search(line)
     if match is None:
@@ -70,22 +74,22 @@ def cut_word(line: str, event: Event, draft: Draft) -> TornWord | None:
     if _repeats(event, draft.so_far()):
         return None
     initial = () if isinstance(draft.header.initial, Missing) else (draft.header.initial,)
-    said = map(_spelt, chain(chain.from_iterable(part.values for part in draft.so_far()), initial))
-    return cut_value(word, said, chain.from_iterable(map(_done, draft.so_far())))
+    earlier = map(_spelt, chain(chain.from_iterable(part.values for part in draft.so_far()), initial))
+    return cut_value(word, earlier, chain.from_iterable(map(_done, draft.so_far())))
 
 
 def _done(columns: Columns) -> Iterator[str]:
-    """What clients did."""
+    """Yield the distinct actions of clients."""
     return (columns.actions[code] for code in set(columns.action[columns.is_client()].tolist()))
 
 
 def _repeats(event: Event, before: Iterable[Columns]) -> bool:
-    """Whether an answer has the value that its client gave."""
+    """Return whether a completion repeats the value of its invocation."""
     last = None
     for part in before:
         code = part.processes.index(event.process) if event.process in part.processes else ABSENT
-        (its,) = np.nonzero(part.process == code)
-        last = part.event(int(its[-1])) if len(its) else last
+        (rows,) = np.nonzero(part.process == code)
+        last = part.event(int(rows[-1])) if len(rows) else last
     return last is not None and same(last.value, event.value)
 
 
@@ -94,45 +98,45 @@ def cut_cell(
     columns: Mapping[str, Sequence[str]],
     before: Callable[[], Iterable[Mapping[str, Iterable[str]]]] = tuple,
 ) -> TornWord | None:
-    """The last cell of a table, which has this meaning, where it may have been longer.
+    """Return the last cell of a table if it may be truncated, or else None.
 
     Args:
-        meaning: that of the last column.
-        columns: the last rows, at least two where there are more.
-        before: gives the columns of the rows before these, part by part.
+        meaning: The role of the last column.
+        columns: The last rows; at least two if the table has that many.
+        before: Returns the columns of the preceding rows, in batches.
     """
     last = columns[meaning][-1].strip() if meaning else ""
     if not last or meaning not in _VALUES | TIMES:
         return None
-    if meaning in TIMES:  # digits were lost, unless it is the only one
+    if meaning in TIMES:  # a time that is shorter than the previous one has lost digits
         return TornWord(last, "") if len(last) < len(columns[meaning][-2:][0].strip()) else None
     rest = {name: columns[name][:-1] for name in _VALUES & columns.keys()}
-    said = (each for part in chain(before(), (rest,)) for name in _VALUES & part.keys() for each in part[name])
+    earlier = (each for part in chain(before(), (rest,)) for name in _VALUES & part.keys() for each in part[name])
     actions = dict.fromkeys(chain(columns["action"], *(part["action"] for part in before())))
-    return cut_value(last, said, map(word_of, actions))
+    return cut_value(last, earlier, map(word_of, actions))
 
 
-def cut_value(word: str, said: Iterable[str], actions: Iterable[str]) -> TornWord | None:
-    """The end of an answer that may have been a longer one, of which something else is to be said.
+def cut_value(word: str, earlier: Iterable[str], actions: Iterable[str]) -> TornWord | None:
+    """Return the last word of a result if it may be the prefix of another value, or else None.
 
     Args:
-        word: at its end.
-        said: all values that were told before.
-        actions: what clients did.
+        word: The last word.
+        earlier: All earlier values, as text.
+        actions: The actions of the clients.
     """
     if word in _ALWAYS:
         return None
     if not {action.lower() for action in actions} <= PASSING_ON:
         return TornWord(word, "")
-    alike = set[str]()
-    for each in chain(said, _ALWAYS):
+    matches = set[str]()
+    for each in chain(earlier, _ALWAYS):
         if each.startswith(word):
-            alike.add(each)
-        if len(alike) > 2:  # more would change nothing
+            matches.add(each)
+        if len(matches) > 2:  # further matches do not change the result
             break
-    if not alike - {word}:
+    if not matches - {word}:
         return None
-    whole = alike.pop() if len(alike) == 1 else ""
+    whole = matches.pop() if len(matches) == 1 else ""
     return TornWord(word, whole if _LAST_WORD.fullmatch(whole) else "")
 
 

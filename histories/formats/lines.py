@@ -1,4 +1,4 @@
-"""Formats in which every line stands for itself: read many lines at once where they are plain, and one by one where not."""
+"""The reading loop for formats with one event per line: plain lines are parsed in bulk, and others one at a time."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ AtOnce: TypeAlias = Callable[[Sequence[bytes], int, Draft], bool]
 OneByOne: TypeAlias = Callable[[Sequence[bytes], int, Draft], None]
 
 _FEW: Final = 64
-"""So many lines are read one by one where one of them is not plain."""
+"""A batch of at most this many lines is parsed line by line if the fast path rejects it; a larger one is split."""
 _CLOSED: Final = re.compile(rb"[\])}]\s*$")
 
 
@@ -30,19 +30,19 @@ def read_lines(
     natively: NativeLines | None = None,
     closed: bool = True,
 ) -> None:
-    """Read a format in which every line stands for itself; blank lines say nothing.
+    """Read a format with one event per line. Blank lines are ignored.
 
     Args:
-        source: the lines.
-        draft: takes the events.
-        parse: adds what a line says, which has that number.
-        at_once: adds what many lines say, of which the first has that number, or nothing where one asks for a closer look.
-        natively: how the native core reads them, before anybody else is asked.
-        closed: whether one sees from an event that it is whole. Otherwise the last one of a file that has no last end of
-            line may be what there is of a longer one (`last_line`).
+        source: The lines.
+        draft: Receives the events.
+        parse: Adds the event on one line, given the line and its number.
+        at_once: The Python fast path. Given lines and the first one's number, it adds all of them or returns False.
+        natively: The Rust fast path, which is tried first.
+        closed: Whether an event's syntax shows that it is complete. If not, a last line without a newline is checked
+            for truncation (see `truncation`).
 
     Raises:
-        MalformedHistory: a line is broken, and the draft is not lenient.
+        MalformedHistory: A line is malformed and reading is not lenient.
     """
 
     def one_by_one(lines: Sequence[bytes], first: int, draft: Draft) -> None:
@@ -60,7 +60,7 @@ def read_lines(
 
 
 def read_parts(lines: Sequence[bytes], first: int, draft: Draft, at_once: AtOnce, one_by_one: OneByOne) -> None:
-    """Read plain lines at once; one that is not plain lets only those around it be read one by one."""
+    """Parse `lines` in bulk, bisecting so that only the neighborhood of an unusual line takes the slow path."""
     if not lines or at_once(lines, first, draft):
         return
     if len(lines) <= _FEW:
@@ -79,7 +79,7 @@ def _read_line(line: bytes, number: int, draft: Draft, parse: Parse) -> None:
 
 
 def _read_last(line: bytes, number: int, draft: Draft, parse: Parse, *, closed: bool) -> None:
-    """Read a line that has no end: there may have been more of it."""
+    """Parse a last line that has no newline and may be truncated."""
     try:
         cut = None if closed else _cut(line, number, draft, parse)
         if cut is None:
@@ -90,15 +90,15 @@ def _read_last(line: bytes, number: int, draft: Draft, parse: Parse, *, closed: 
             draft.notes.append(cut.told())
             return
     except MalformedHistory as problem:
-        is_torn = not (_CLOSED.search(line) and _is_balanced(line))
-        draft.leave_out(_torn(problem, number) if is_torn else problem.located(line=number))
+        is_truncated = not (_CLOSED.search(line) and _is_balanced(line))
+        draft.leave_out(_torn(problem, number) if is_truncated else problem.located(line=number))
         return
-    told = f"the last line is torn, or lacks its end: {cut.word} may be a part of a longer word"
-    draft.leave_out(MalformedHistory(told, line=number, hint=TORN))
+    message = f"the last line has no newline and may be truncated: {cut.word} may be the start of a longer word"
+    draft.leave_out(MalformedHistory(message, line=number, hint=TORN))
 
 
 def _cut(line: bytes, number: int, draft: Draft, parse: Parse) -> TornWord | None:
-    """The word at the end of a line without an end that may be a part of a longer one."""
+    """Return the last word of `line` if it may be truncated."""
     alone = Draft(draft.limits)
     parse(line, number, alone)
     if not len(alone):
@@ -108,15 +108,14 @@ def _cut(line: bytes, number: int, draft: Draft, parse: Parse) -> TornWord | Non
 
 
 def _is_balanced(line: bytes) -> bool:
-    """Whether each bracket is closed."""
     return all(line.count(opening) == line.count(closing) for opening, closing in (b"{}", b"[]", b"()"))
 
 
 def _torn(problem: MalformedHistory, line: int) -> MalformedHistory:
-    """The last line has no end: whoever wrote it was probably stopped in the middle."""
+    """Return `problem` reworded as the error for a truncated last line."""
     return MalformedHistory(
-        f"the last line is torn: {problem.problem}",
+        f"the last line is truncated: {problem.problem}",
         line=line,
         field=problem.field,
-        hint="Its writer was probably stopped in the middle; --lenient leaves it out",
+        hint="The writer was probably interrupted; pass --lenient to skip the line",
     )

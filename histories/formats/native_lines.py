@@ -1,4 +1,4 @@
-"""Lines that the native core reads into columns, without an object for any; those that are not plain are left to the codec."""
+"""The Rust fast path, which parses plain lines directly into columns and leaves the others to the format's reader."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from .codec import Draft
 code_lines: Final[Callable[..., Any] | None] = getattr(native.core, "code_lines", None)
 
 _DEPTH: Final = 4
-"""Of a plain value, and of the tag of a record."""
+"""The maximum depth of a plain value, including a record tag."""
 _FEW: Final = 4
 _LEFT_BYTES_MAX: Final = 1 << 15
 
 
 class NativeLines(msgspec.Struct, frozen=True):
-    """How the native core reads the lines of a format.
+    """Configures the Rust fast path for one format.
 
     Attributes:
-        notation: `json-item` is an object with a comma behind it.
-        answers: whether an event may have an `upheld/answer`, as in Jepsen's formats.
-        is_ready: whether an event may begin here, after all that the codec has read.
-        count: is told how many lines were read, and how many of them were events.
+        notation: The syntax of a line. `json-item` is an object followed by a comma.
+        has_result_field: Whether events may have `upheld/answer`, as in Jepsen's formats.
+        is_ready: Returns whether the format's reader is between two events.
+        count: Called with the number of lines parsed and the number of events among them.
     """
 
     notation: Literal["json", "json-item", "edn", "log"]
@@ -35,9 +35,9 @@ class NativeLines(msgspec.Struct, frozen=True):
     count: Callable[[int, int], None] = lambda _lines, _events: None
 
     def read(self, text: bytes, first: int, draft: Draft) -> Iterator[tuple[int, bytes]]:
-        """Add the plain events of a text, and give what stands between them in its turn, with the number of its first line.
+        """Add the plain events of `text`, and yield each stretch between them with its first line number.
 
-        Where few lines are plain, more and more is given at once.
+        If few lines are plain, the yielded stretches grow exponentially.
         """
         has_room = len(draft) + len(text) <= draft.limits.events_max and draft.limits.depth_max >= _DEPTH
         if code_lines is None or draft.lenient or not has_room:

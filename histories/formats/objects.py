@@ -1,4 +1,4 @@
-"""JSON objects in a file: one a line, one after the other however they are spread over lines, or all in one array."""
+"""Reading a sequence of JSON objects: one per line, concatenated with any line layout, or in one array."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ from .jsonl import decode_object
 _JSON: Final = json.JSONDecoder()
 _BETWEEN: Final = re.compile(r"[\s,]*")
 _WORD_MAX: Final = 64
-"""So near to the end of what was read a word may go on."""
-_TORN: Final = "Its writer was probably stopped in the middle; --lenient leaves it out"
+"""A syntax error this close to the end of the buffer may be a token that continues in the next chunk."""
+_TORN: Final = "The writer was probably interrupted; pass --lenient to skip the object"
 
 
 def first_object(head: bytes) -> dict[str, Any]:
-    """The first object of a file that begins like this; an empty one where it has no end here."""
+    """Return the first object in `head`, or an empty dict if there is no complete one."""
     text = head.decode(errors="replace").lstrip().removeprefix("[").lstrip()
     try:
-        told = _JSON.raw_decode(text)[0]
+        value = _JSON.raw_decode(text)[0]
     except (ValueError, RecursionError):
         return {}
-    return told if isinstance(told, dict) else {}
+    return value if isinstance(value, dict) else {}
 
 
 def objects(source: Source, draft: Draft) -> Iterator[tuple[int, dict[str, Any]]]:
-    """Every object with the line in which it begins. What is broken is left out, or raises where readers are strict."""
+    """Yield each object with its first line number. A malformed one raises, or is skipped if reading is lenient."""
     if _is_whole(_first_line(source)):
         for first, lines in source.batches():
             yield from _one_a_line(source, draft, first, lines)
@@ -40,7 +40,7 @@ def objects(source: Source, draft: Draft) -> Iterator[tuple[int, dict[str, Any]]
 
 
 def _first_line(source: Source) -> bytes:
-    """The first line if it may be an object, or its beginning."""
+    """Return the whole first line if it may be an object, or else its start."""
     size, head = HEAD_BYTES, source.head()
     while len(head) == size <= source.limits.line_bytes_max and b"\n" not in head and head.lstrip()[:1] == b"{":
         size *= 8
@@ -63,12 +63,12 @@ def _one_a_line(source: Source, draft: Draft, first: int, lines: list[bytes]) ->
         try:
             yield number, decode_object(line)
         except MalformedHistory as problem:
-            is_torn = number == source.number and not source.complete
-            draft.leave_out(_torn(number) if is_torn else problem.located(line=number))
+            is_truncated = number == source.number and not source.complete
+            draft.leave_out(_torn(number) if is_truncated else problem.located(line=number))
 
 
 class _Spread:
-    """The objects of a text that comes piece by piece, which may stand in an array."""
+    """An iterator over JSON objects with any line layout, optionally inside an array."""
 
     def __init__(self, source: Source, draft: Draft) -> None:
         self._source, self._draft, self._pieces = source, draft, source.pieces()
@@ -80,50 +80,50 @@ class _Spread:
         while self._skip() and self._text[self._at] != "]":
             line = self._line
             try:
-                told = self._next()
+                value = self._next()
             except MalformedHistory as problem:
                 self._draft.leave_out(problem)
                 return
-            if isinstance(told, dict):
-                yield line, told
+            if isinstance(value, dict):
+                yield line, value
             else:
-                self._draft.leave_out(MalformedHistory(f"not an object, but {brief(told)}", line=line))
+                self._draft.leave_out(MalformedHistory(f"expected an object, got {brief(value)}", line=line))
 
     def _skip(self) -> bool:
-        """Pass over what stands between objects; whether something follows."""
+        """Skip separators, and return whether any text follows."""
         while True:
             match = _BETWEEN.match(self._text, self._at)
-            assert match is not None, "it matches nothing, too"
+            assert match is not None, "the pattern matches the empty string"
             self._go_to(match.end())
             if self._at < len(self._text) or not self._read_on():
                 return self._at < len(self._text)
 
     def _next(self) -> Any:
-        """What begins here."""
+        """Parse the value at the current position."""
         while True:
             try:
-                told, end = _JSON.raw_decode(self._text, self._at)
+                value, end = _JSON.raw_decode(self._text, self._at)
             except RecursionError as error:
                 raise MalformedHistory("a value is nested far too deeply", line=self._line) from error
             except json.JSONDecodeError as error:
-                is_torn = error.msg.startswith("Unterminated") or not self._text[error.pos :].strip()
-                if (is_torn or len(self._text) - error.pos < _WORD_MAX) and self._read_on():
+                is_truncated = error.msg.startswith("Unterminated") or not self._text[error.pos :].strip()
+                if (is_truncated or len(self._text) - error.pos < _WORD_MAX) and self._read_on():
                     continue
                 self._go_to(error.pos)
                 raise (
-                    _torn(self._line) if is_torn else MalformedHistory(f"not JSON: {error.msg}", line=self._line)
+                    _torn(self._line) if is_truncated else MalformedHistory(f"not JSON: {error.msg}", line=self._line)
                 ) from error
             except ValueError as error:
                 raise MalformedHistory("a number has far too many digits", line=self._line) from error
             self._go_to(end)
-            return told
+            return value
 
     def _go_to(self, place: int) -> None:
         self._line += self._text.count("\n", self._at, place)
         self._at = place
 
     def _read_on(self) -> bool:
-        """Read at least as much as waits; whether there was more."""
+        """Read until the buffer has at least doubled, and return whether there was more input."""
         self._text, self._at = self._text[self._at :], 0
         more, size = [self._text], 0
         for piece in self._pieces:
@@ -136,4 +136,4 @@ class _Spread:
 
 
 def _torn(line: int) -> MalformedHistory:
-    return MalformedHistory("the last object is torn", line=line, hint=_TORN)
+    return MalformedHistory("the last object is truncated", line=line, hint=_TORN)

@@ -1,4 +1,4 @@
-"""Clients of recorded operations, so that each does one thing after the other."""
+"""Splitting a client with overlapping operations into several sequential processes."""
 
 from __future__ import annotations
 
@@ -11,53 +11,53 @@ from ..pages import PageBuffer
 from .codec import Draft
 
 NEVER: Final = 2**63 - 1
-"""When an operation ends that has no end."""
+"""The end time of an operation that has no recorded end."""
 
 
-def one_at_a_time(turns: PageBuffer, draft: Draft) -> tuple[PageBuffer, PageBuffer]:
-    """The same operations, in which a client that did several things at once is several; and when each ended.
+def one_at_a_time(intervals: PageBuffer, draft: Draft) -> tuple[PageBuffer, PageBuffer]:
+    """Split each client with overlapping operations into several processes, and compute each operation's end time.
 
     Args:
-        turns: pages with who began something when, and when it ended, in the order of these times.
-        draft: takes a note, and has room for more pages.
+        intervals: Pages with the process, start and end of each operation, sorted by these times.
+        draft: Receives a note, and provides spill buffers.
 
     Returns:
-        The pages, and the times of each in the opposite order. One that has no end ended when its client went on: by then it had
-        given up.
+        The pages, and each page's end times with the pages in reverse order. An operation without an end is ended at
+            its client's next start, since the client had given up by then.
     """
     while True:
         ended = draft.shelf()
-        busy, clients = _end(turns, ended)
+        busy, clients = _end(intervals, ended)
         if not busy:
-            return turns, ended
-        turns = _apart(turns, busy, clients, draft)
+            return intervals, ended
+        intervals = _apart(intervals, busy, clients, draft)
 
 
-def _end(turns: PageBuffer, ended: PageBuffer) -> tuple[Collection[Process], Collection[Process]]:
-    """Say when everything ended; answers who began something before that, and who there is at all."""
-    went_on: dict[Process, int] = {}
+def _end(intervals: PageBuffer, ended: PageBuffer) -> tuple[Collection[Process], Collection[Process]]:
+    """Write each page's end times to `ended`. Return the clients with overlapping operations, and all clients."""
+    next_starts: dict[Process, int] = {}
     busy: set[Process] = set()
-    for page in reversed(turns):
-        its = page["end"].copy()
-        operations = zip(page["process"].tolist(), page["start"].tolist(), its.tolist(), strict=True)
+    for page in reversed(intervals):
+        ends = page["end"].copy()
+        operations = zip(page["process"].tolist(), page["start"].tolist(), ends.tolist(), strict=True)
         for back, (process, start, end) in enumerate(reversed([*operations]), 1):
-            next_start = went_on.get(process, NEVER)
+            next_start = next_starts.get(process, NEVER)
             if end == NEVER:
-                its[-back] = next_start
+                ends[-back] = next_start
             elif next_start < end:
                 busy.add(process)
-            went_on[process] = start
-        ended.put(its)
-    return busy, went_on.keys()
+            next_starts[process] = start
+        ended.put(ends)
+    return busy, next_starts.keys()
 
 
-def _apart(turns: PageBuffer, busy: Collection[Process], clients: Collection[Process], draft: Draft) -> PageBuffer:
-    """The same operations, those of busy clients given to the first of their several selves that is free."""
-    apart = draft.shelf()
+def _apart(intervals: PageBuffer, busy: Collection[Process], clients: Collection[Process], draft: Draft) -> PageBuffer:
+    """Assign each operation of a `busy` client to the first of that client's slots that is free."""
+    result = draft.shelf()
     taken = {str(name) for name in clients}
-    selves = {client: _Selves() for client in busy}
+    slots = {client: _Selves() for client in busy}
     first: tuple[int, Process] | None = None
-    for page in turns:
+    for page in intervals:
         process = page["process"].copy()
         operations = zip(
             page["row"].tolist(), process.tolist(), page["start"].tolist(), page["end"].tolist(), strict=True
@@ -67,18 +67,18 @@ def _apart(turns: PageBuffer, busy: Collection[Process], clients: Collection[Pro
                 continue
             if first is None or row < first[0]:
                 first = row, client
-            if self := selves[client].free_at(start, end):
-                name = f"{client}/{self + 1}"
+            if slot := slots[client].free_at(start, end):
+                name = f"{client}/{slot + 1}"
                 process[place] = name + "'" if name in taken else name
-        apart.put({**page, "process": process})
-    assert first is not None, "somebody is busy"
+        result.put({**page, "process": process})
+    assert first is not None, "a busy client has an operation"
     others = f"and {len(busy) - 1} others " if len(busy) > 1 else ""
-    draft.notes.append(f"{first[1]} {others}did several things at once: each is taken for several clients")
-    return apart
+    draft.notes.append(f"{first[1]} {others}ran overlapping operations: each such client is split into several")
+    return result
 
 
 class _Selves:
-    """The several clients that one is taken for."""
+    """The sequential slots into which one client is split."""
 
     def __init__(self) -> None:
         self._free: list[int] = []
@@ -86,7 +86,7 @@ class _Selves:
         self._size = 0
 
     def free_at(self, start: int, end: int) -> int:
-        """The number of the first that is free at this time, and now works until the other."""
+        """Return the lowest slot that is free at `start`, and reserve it until `end`."""
         while self._working and self._working[0][0] <= start:
             heappush(self._free, heappop(self._working)[1])
         if not self._free:

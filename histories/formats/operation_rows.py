@@ -1,4 +1,4 @@
-"""Rows that are operations, each with its begin and end."""
+"""Reading tables in which each row is an operation with a start and an end time."""
 
 from __future__ import annotations
 
@@ -16,19 +16,20 @@ from .outcomes import is_unanswered, outcome_named
 from .parts import Cells, ColumnTable, RowBatch
 from .row_reader import RowReader, reads, wrong
 
-_ONE_CLOCK: Final = "Both times have to be of one clock, and in one unit"
+_ONE_CLOCK: Final = "Both times must use the same clock and unit"
 
 
 def add_operations(table: ColumnTable, draft: Draft) -> None:
-    """Add the invocation and the completion of each row at their times.
+    """Add each row's invocation and completion at their times.
 
-    Rows with a broken cell are left out. Of an operation other than a read that may not be: others may have seen what it did, so
-    that it is taken for one that nobody knows the outcome of, and that began with the first.
+    A row with an invalid cell is skipped only if it is a read. Other clients may have observed any other operation, so
+    it is
+    kept as an indeterminate operation that starts with the earliest one.
     """
 
     @cache
     def written() -> Collection[Value]:
-        """What could mean that there was no answer, and was written by somebody, so that it may be one."""
+        """Return the written values that look like failure words; as results they may be real values."""
         return _unanswered_values(table, Draft(draft.limits, lenient=True))
 
     operations = OperationSink(draft)
@@ -37,21 +38,20 @@ def add_operations(table: ColumnTable, draft: Draft) -> None:
     size = 0
     for rows in table.parts():
         part = _Part(rows, table, draft, size)
-        told = part.read(written)
-        earliest = min((start for start in (earliest, *told["start"]) if start is not None), default=None)
-        lost.append(_chosen(told, part.lost))
-        operations.add(**_chosen(told, part.kept))
+        fields = part.read(written)
+        earliest = min((start for start in (earliest, *fields["start"]) if start is not None), default=None)
+        lost.append(_chosen(fields, part.lost))
+        operations.add(**_chosen(fields, part.kept))
         size += len(rows.lines)
-    for told in lost:
-        operations.add(**{**told, "start": [earliest or 0] * len(told["start"])})
+    for fields in lost:
+        operations.add(**{**fields, "start": [earliest or 0] * len(fields["start"])})
     operations.finish()
 
 
-def _chosen(told: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:
-    """These rows of all columns."""
-    if len(rows) == len(told["rows"]):
-        return told
-    return {name: [column[row] for row in rows] for name, column in told.items()}
+def _chosen(fields: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:
+    if len(rows) == len(fields["rows"]):
+        return fields
+    return {name: [column[row] for row in rows] for name, column in fields.items()}
 
 
 def _unanswered_values(table: ColumnTable, draft: Draft) -> Collection[Value]:
@@ -63,10 +63,10 @@ def _unanswered_values(table: ColumnTable, draft: Draft) -> Collection[Value]:
 
 
 class _Part:
-    """Some rows.
+    """A batch of operation rows.
 
     Attributes:
-        lost: of those that are broken the ones that may have taken effect, whatever their row says.
+        lost: The invalid rows whose operation may have taken effect, regardless of their status.
     """
 
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft, before: int) -> None:
@@ -77,12 +77,12 @@ class _Part:
 
     @property
     def kept(self) -> Sequence[int]:
-        """The rows that are not broken."""
+        """The valid rows."""
         gone = self._columns.broken | {*self.lost}
         return [row for row in range(self._columns.size) if row not in gone] if gone else range(self._columns.size)
 
     def read(self, written: Callable[[], Collection[Value]]) -> dict[str, Any]:
-        """What all rows say, in columns."""
+        """Parse all rows, and return the arguments for `OperationSink.add`."""
         reader, columns = self._reader, self._columns
         action = reader.action()
         argument, result = reader.arguments(action), columns.values("result")
@@ -105,7 +105,7 @@ class _Part:
             process[row], outcome[row], result[row] = f"line {self._rows.lines[row]}", Kind.INFO, MISSING
             end[row] = None
         columns.broken -= {*self.lost}
-        told = {
+        fields = {
             "rows": range(self._before, self._before + columns.size),
             "lines": self._rows.lines,
             "process": process,
@@ -118,26 +118,27 @@ class _Part:
             **reader.common(action),
         }
         self.lost = [row for row in self.lost if row not in columns.broken]
-        return told
+        return fields
 
     def _refuse_times(self, start: Cells, end: Cells) -> None:
         for row, (begun, ended) in enumerate(zip(start, end, strict=True)):
             if begun is None:
-                self._columns.refuse(row, MalformedHistory("it does not say when it began"), "start")
+                self._columns.refuse(row, MalformedHistory("the start time is missing"), "start")
             elif ended is not None and ended < begun:
-                self._columns.refuse(row, MalformedHistory("it ends before it begins", hint=_ONE_CLOCK), "end")
+                self._columns.refuse(
+                    row, MalformedHistory("the operation ends before it starts", hint=_ONE_CLOCK), "end"
+                )
 
     def _processes(self) -> Cells:
-        """Who did each."""
         if "process" in self._rows.columns:
             return self._reader.processes()
         if not self._before:
-            self._draft.notes.append("no column says who did it: each operation is a client of its own")
+            self._draft.notes.append("no process column: each operation is treated as its own client")
         return [*range(self._before, self._before + self._columns.size)]
 
 
 def _outcome(status: Any, error: Value, end: int | None) -> Kind:
-    """How an operation ended; nobody knows that of one that has no end, or went wrong."""
+    """Return an operation's outcome. It is indeterminate without an end time, or with an error and no status."""
     if end is None:
         return Kind.INFO
     if not is_empty(status):

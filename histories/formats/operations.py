@@ -1,4 +1,4 @@
-"""Operations that somebody wrote down whole, as events in the order of their times."""
+"""Conversion of operations with start and end times to a sequence of events sorted by time."""
 
 from __future__ import annotations
 
@@ -17,14 +17,15 @@ from .one_at_a_time import NEVER, one_at_a_time
 _AT_ONCE: Final = 10_000
 _FIRST: Final = -(2**63)
 _BEGIN, _END, _LOST = range(3)
-"""What an event is: a begin, an end, or what is taken for one where an operation has none."""
+"""The role of an event: a start, a recorded end, or an inferred end of an operation that has none."""
 
 
 class OperationSink:
-    """Takes operations, however many there are, and adds their events in the order of their times.
+    """Collects any number of operations, and adds their events to a history in time order.
 
-    What ends at the very time at which something else begins overlaps it: then the history is ordered by time. Where a client
-    did several things at once, it is taken for as many clients.
+    An operation that ends exactly when another starts is concurrent with it; the history is then ordered by time. A
+    client with
+    overlapping operations is split into several.
     """
 
     def __init__(self, draft: Draft) -> None:
@@ -32,12 +33,12 @@ class OperationSink:
         self._sorter = Sorter(("start", "end", "row"), draft.shelf())
 
     def add(
-        self, *, rows: Sequence[int], start: Sequence[int], end: Sequence[int | None], **told: Sequence[Any]
+        self, *, rows: Sequence[int], start: Sequence[int], end: Sequence[int | None], **fields: Sequence[Any]
     ) -> None:
-        """Take in operations with their places among all, and their times in nanoseconds.
+        """Add operations, given their row numbers and their times in nanoseconds.
 
-        The others are the lines, who did what to which object (`process`, `action`, `key`, `argument`, `session`, `node`), and
-        how it ended (`outcome`, `result`, `error`).
+        `fields` holds the columns `lines`, `process`, `action`, `key`, `argument`, `session`, `node`, `outcome`,
+        `result` and `error`.
         """
         if rows:
             self._sorter.add(
@@ -45,27 +46,29 @@ class OperationSink:
                     "row": np.array(rows, dtype=np.int64),
                     "start": np.array(start, dtype=np.int64),
                     "end": np.array([NEVER if each is None else each for each in end], dtype=np.int64),
-                    **{name: objects(column, len(rows)) for name, column in told.items()},
+                    **{name: objects(column, len(rows)) for name, column in fields.items()},
                 }
             )
 
     def finish(self) -> None:
-        """Add all events to the draft."""
-        told, turns = self._draft.shelf(), self._draft.shelf()
+        """Sort the events and add them to the history."""
+        fields, intervals = self._draft.shelf(), self._draft.shelf()
         firsts = []
         for page in self._sorter:
             firsts.append(int(page["start"][0]))
-            turns.put({name: page.pop(name) for name in ("process", "start", "end", "row")})
-            told.put(page)
-        turns, ended = one_at_a_time(turns, self._draft)
+            intervals.put({name: page.pop(name) for name in ("process", "start", "end", "row")})
+            fields.put(page)
+        intervals, ended = one_at_a_time(intervals, self._draft)
         bounds = [*((first, _FIRST, _FIRST) for first in firsts[1:]), None][: len(firsts)]
-        touches, said = False, len(self._draft.notes)
-        for events in swept(_events(told, turns, ended, bounds), ("time", "turn", "row")):
+        touches, note_position = False, len(self._draft.notes)
+        for events in swept(_events(fields, intervals, ended, bounds), ("time", "turn", "row")):
             touches = touches or _others_begin_at_an_end(events)
             self._add(events)
         if touches:
             self._draft.header = msgspec.structs.replace(self._draft.header, order="time")
-            self._draft.notes.insert(said, "some operations end at the very time at which others begin: those overlap")
+            self._draft.notes.insert(
+                note_position, "some operations end exactly when others start; they are treated as concurrent"
+            )
 
     def _add(self, events: Batch) -> None:
         names = ("process", "kind", "action", "key", "value", "time", "session", "node", "error")
@@ -75,17 +78,18 @@ class OperationSink:
 
 
 def _events(
-    told: PageBuffer, turns: PageBuffer, ended: PageBuffer, bounds: Sequence[Key | None]
+    fields: PageBuffer, intervals: PageBuffer, ended: PageBuffer, bounds: Sequence[Key | None]
 ) -> Iterator[tuple[Batch, Key | None]]:
-    """The events of each page of operations, and what nothing on later pages is before.
+    """Yield the events of each page of operations, with a lower bound on the keys of later pages.
 
-    Of events at one time the ends come first, and then the begins in the order in which they ended. What ends at the time at
-    which it began does so after its begin.
+    Among events at the same time, completions come first, then invocations in order of their end times. An operation of
+    zero
+    duration still completes after its invocation.
     """
-    for page, turn, end, bound in zip(told, turns, reversed(ended), bounds, strict=True):
-        size, start, has_end = len(end), turn["start"], end != NEVER
+    for page, interval, end, bound in zip(fields, intervals, reversed(ended), bounds, strict=True):
+        size, start, has_end = len(end), interval["start"], end != NEVER
         shared = {name: page[name] for name in ("lines", "action", "key", "session", "node")}
-        shared["process"] = turn["process"]
+        shared["process"] = interval["process"]
         begins = {
             **shared,
             "kind": same_in_all(Kind.INVOKE, size),
@@ -93,7 +97,7 @@ def _events(
             "error": same_in_all(None, size),
             "time": start,
             "turn": end,
-            "row": 2 * turn["row"],
+            "row": 2 * interval["row"],
             "what": np.full(size, _BEGIN),
         }
         ends = {
@@ -103,20 +107,20 @@ def _events(
             "error": page["error"],
             "time": end,
             "turn": np.where(end == start, end, _FIRST),
-            "row": 2 * turn["row"] + 1,
-            "what": np.where(turn["end"] == NEVER, _LOST, _END),
+            "row": 2 * interval["row"] + 1,
+            "what": np.where(interval["end"] == NEVER, _LOST, _END),
         }
         yield joined([begins, take(ends, has_end)]), bound
 
 
 def _others_begin_at_an_end(events: Batch) -> bool:
-    """Whether somebody's operation ends at the time at which one of somebody else begins; no time goes on in other events."""
+    """Return whether one process's operation ends exactly when another's starts. No timestamp spans two batches."""
     is_begin, is_end = events["what"] == _BEGIN, events["what"] == _END
     touching = np.intersect1d(events["time"][is_begin], events["time"][is_end])
     if not len(touching):
         return False
     found = take(events, np.isin(events["time"], touching) & (is_begin | is_end))
-    who: dict[int, set[Any]] = {}
+    processes_at: dict[int, set[Any]] = {}
     for time, process in zip(found["time"].tolist(), found["process"].tolist(), strict=True):
-        who.setdefault(time, set()).add(process)
-    return any(len(processes) > 1 for processes in who.values())
+        processes_at.setdefault(time, set()).add(process)
+    return any(len(processes) > 1 for processes in processes_at.values())

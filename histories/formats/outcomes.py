@@ -1,4 +1,4 @@
-"""What tables say about the end of an operation, in the words of clients: `OK`, `timeout`, `503`."""
+"""Interpretation of the status and action words in tables, such as `OK`, `timeout`, `503` and `fetch`."""
 
 from __future__ import annotations
 
@@ -22,40 +22,43 @@ _UNKNOWN: Final = frozenset(
         "indeterminate", "crashed", "cancelled", "canceled", "aborted", "unavailable", "deadline exceeded",
     }
 )  # fmt: skip
-"""Nobody knows whether it took effect; that is so of whatever merely went wrong."""
+"""The statuses of an indeterminate operation. A generic error does not prove that the operation had no effect."""
 _UNANSWERED: Final = _FAIL | _UNKNOWN - {"false", "no", "unknown", "pending", "info"}
 
+READING: Final = frozenset({"read", "get", "r", "load", "fetch", "lookup", "query", "retrieve"})
+"""The actions for which an empty result means that nothing was found."""
 
-def kind_named(told: Any) -> Kind | None:
-    """The kind of an event that calls itself so, or None."""
-    word = _plain(told)
+
+def kind_named(status: Any) -> Kind | None:
+    """Return the event kind that `status` names, or None."""
+    word = _plain(status)
     return (
         Kind.INVOKE
         if word in _BEGINS
         else Kind.OK
         if word in _OK
-        else outcome_named(told)
+        else outcome_named(status)
         if _is_outcome(word)
         else None
     )
 
 
-def outcome_named(told: Any) -> Kind:
-    """How an operation ended that has this status. What is no usual word may have been anything."""
-    word = _plain(told)
+def outcome_named(status: Any) -> Kind:
+    """Return the outcome that `status` names. An unknown word is indeterminate."""
+    word = _plain(status)
     if word in _OK or (word.isdigit() and len(word) == 3 and word[0] == "2"):
         return Kind.OK
     return Kind.FAIL if word in _FAIL else Kind.INFO
 
 
-def is_unanswered(told: Any) -> bool:
-    """Whether this word, where a result is expected, says that there is none."""
-    return isinstance(told, str) and _plain(told) in _UNANSWERED
+def is_unanswered(status: Any) -> bool:
+    """Return whether `status`, found in a result column, means that there was no result."""
+    return isinstance(status, str) and _plain(status) in _UNANSWERED
 
 
 def _is_outcome(word: str) -> bool:
     return word in _FAIL | _UNKNOWN
 
 
-def _plain(told: Any) -> str:
-    return str(told).strip().lower().replace("_", " ").replace("-", " ")
+def _plain(status: Any) -> str:
+    return str(status).strip().lower().replace("_", " ").replace("-", " ")

@@ -1,4 +1,4 @@
-"""Keys the way Jepsen writes them: tests of many independent objects say `[key value]` where others have only a value."""
+"""Jepsen's convention for keys: tests of independent objects write `[key value]` in place of the value."""
 
 from __future__ import annotations
 
@@ -16,33 +16,36 @@ from ..native_table import NativeTable
 from ..values import Value
 
 TRANSACTION: Final = "txn"
-"""The action whose value is a list of reads and writes, and never a key and a value."""
+"""The action whose value is a list of micro-operations, and never a key-value pair."""
 
 _INVOKE, _OK = CODES[Kind.INVOKE], CODES[Kind.OK]
 _OTHER, _YES_OR_NO, _PAIR, _QUESTION = range(4)
-"""The shapes of values; a question is a pair, too."""
+"""The shapes of values. `_NIL_PAIR` is `[key nil]`, and also counts as a pair."""
 
 
 def are_pairs(parts: Iterable[tuple[Columns, Sequence[Value] | NativeTable]]) -> bool:
-    """Whether the values of clients can only be keys with values: every one is a pair, and some ask `[key nil]`.
+    """Return whether client values must be key-value pairs: all are pairs, and some invocation has `[key nil]`.
 
-    A mere yes or no, such as that of a cas which saw another value, says nothing about that.
+    Boolean results, such as that of a cas that saw another value, are ignored.
     """
-    asks = False
+    has_nil_pair = False
     for columns, values in parts:
         shapes = values.texts.shapes() if isinstance(values, NativeTable) else np.fromiter(map(_shape, values), np.int8)
-        clients, shape = columns.is_client(), np.append(shapes, np.int8(_OTHER))[columns.value]  # ABSENT is the last
-        asked, answered = clients & (columns.kind == _INVOKE), clients & (columns.kind == _OK) & (shape != _YES_OR_NO)
-        if TRANSACTION in columns.actions or np.any((asked | answered) & (shape < _PAIR)):
+        clients, shape = columns.is_client(), np.append(shapes, np.int8(_OTHER))[columns.value]  # ABSENT (-1) is last
+        invoked, completed = (
+            clients & (columns.kind == _INVOKE),
+            clients & (columns.kind == _OK) & (shape != _YES_OR_NO),
+        )
+        if TRANSACTION in columns.actions or np.any((invoked | completed) & (shape < _PAIR)):
             return False
-        asks |= bool(np.any(asked & (shape == _QUESTION)))
-    return asks
+        has_nil_pair |= bool(np.any(invoked & (shape == _QUESTION)))
+    return has_nil_pair
 
 
 def split(columns: Columns, table: Table | NativeTable | None = None) -> Columns:
-    """The same events, with the pairs of clients as keys and values; what is no pair is a value without a key.
+    """Return the events with each client pair split into a key and a value. Any other value has no key.
 
-    Their values are in the table, where one is given. Those that no event has any more are left out.
+    If `table` is given, it holds the values. Values that no event uses any longer are dropped.
     """
     if table is None:
         table = Table()
@@ -52,14 +55,18 @@ def split(columns: Columns, table: Table | NativeTable | None = None) -> Columns
     key[others], value[others] = columns.key[others], columns.value[others]
     used = np.zeros(max(key.max(initial=0), value.max(initial=0)) + 2, dtype=np.bool_)
     used[key] = used[value] = True
-    kept, codes = np.flatnonzero(used[:ABSENT]), np.cumsum(used, dtype=np.int32) - 1
+    used_codes, codes = np.flatnonzero(used[:ABSENT]), np.cumsum(used, dtype=np.int32) - 1
     codes[ABSENT] = ABSENT
-    held = table.take(kept) if isinstance(table, NativeTable) else [table.values[code] for code in kept.tolist()]
-    return msgspec.structs.replace(columns, key=codes[key], value=codes[value], values=tuple(held))
+    values = (
+        table.take(used_codes)
+        if isinstance(table, NativeTable)
+        else [table.values[code] for code in used_codes.tolist()]
+    )
+    return msgspec.structs.replace(columns, key=codes[key], value=codes[value], values=tuple(values))
 
 
 def _halves(table: Table | NativeTable) -> npt.NDArray[np.int32]:
-    """For each value, and last for ABSENT, the codes of its key and its value, which the table has afterwards."""
+    """Return the key code and value code for each value of `table`, and finally for ABSENT. New ones are interned."""
     codes = array("i")
 
     def add(code: int, value: Value) -> None:

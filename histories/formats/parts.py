@@ -1,4 +1,4 @@
-"""Tables that are read part by part: what a column says may depend on all of it."""
+"""A table that can be read in batches more than once, since a cell's meaning may depend on its whole column."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from .headings import TIMES, Headings
 from .table_clocks import TableClocks
 
 Cells: TypeAlias = list[Any]
-"""One column. Text that is empty, None and MISSING are no cell."""
+"""One column. An empty string, None and MISSING all mean an empty cell."""
 
 _NULLS: Final = frozenset({"NULL", "null", "None", "nil", "NA", "NaN", "NaT", "\\N"})
 
 
 class RowBatch(msgspec.Struct, kw_only=True):
-    """Some rows that follow one another.
+    """A batch of consecutive rows.
 
     Attributes:
-        columns: the column of each meaning, all of one length.
-        lines: the line of each row in its file, or its number.
+        columns: The columns by role, all of equal length.
+        lines: Each row's line in the file, or its row number.
     """
 
     columns: dict[str, Cells]
@@ -31,11 +31,11 @@ class RowBatch(msgspec.Struct, kw_only=True):
 
 
 class ColumnTable:
-    """A table in columns.
+    """A table stored as batches of columns.
 
     Attributes:
-        headings: what the columns mean.
-        is_text: whether all cells are text, which may spell other values.
+        headings: The roles of the columns.
+        is_text: Whether all cells are strings that must be parsed into values.
     """
 
     def __init__(
@@ -45,7 +45,7 @@ class ColumnTable:
         self._parts, self._dates = parts, dates
 
     def parts(self) -> Iterator[RowBatch]:
-        """All rows, in their order."""
+        """Yield all rows in order, in batches."""
         for rows in self._parts():
             for meaning in TIMES & rows.columns.keys():
                 rows.columns[meaning] = _without_nulls(rows.columns[meaning])
@@ -53,7 +53,7 @@ class ColumnTable:
 
     @cached_property
     def clocks(self) -> TableClocks:
-        """By which the times were told."""
+        """The timestamp parsers of the time columns."""
         meanings = ("start", "end") if self.headings.tells_operations else ("time",)
         return TableClocks(self.headings, meanings, self._columns, self._dates)
 
@@ -62,5 +62,5 @@ class ColumnTable:
 
 
 def _without_nulls(times: Cells) -> Cells:
-    """Times, of which one that there is not may be called NULL, as databases do."""
+    """Replace null markers such as NULL, as databases write them, with empty cells."""
     return ["" if type(time) is str and time.strip() in _NULLS else time for time in times]

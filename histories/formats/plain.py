@@ -1,7 +1,8 @@
-"""Many events at once, where each has a line and nothing about it is unusual: the fast way without the native core.
+"""The Python fast path for JSON: decodes many plain events at once, one per line, without the Rust core.
 
-What is unusual about one of them, or wrong, is left to those who look at each line by itself. No plain event has an object in
-it, so that where every line begins with one, none goes on in the next line.
+A batch with any unusual or invalid event is left to the line-by-line reader. A plain event contains no nested object,
+so if
+every line starts with a brace, no event spans two lines.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from .codec import Draft
 E = TypeVar("E")
 
 ANSWER: Final = "upheld/answer"
-"""The field of Jepsen's events with a yes, a no or nothing that Jepsen has no place for."""
+"""The extra field in Jepsen's formats for a boolean or null result, which Jepsen's conventions cannot express."""
 
 _DEPTH: Final = 3
 _Long: TypeAlias = Annotated[int, msgspec.Meta(ge=NO_TIME + 1, le=-NO_TIME - 1)]
@@ -47,19 +48,19 @@ _JEPSEN_LINES: Final = msgspec.json.Decoder(_JepsenEvent)
 
 
 def add_json_lines(lines: Sequence[bytes], first: int, draft: Draft) -> bool:
-    """Add the events of JSON Lines, of which the first has that number; whether they were plain, otherwise none is added."""
+    """Add JSON Lines events starting at line `first`. Return False, and add nothing, unless all are plain."""
     events = _decoded(_LINES, lines, draft)
     return events is not None and _add(events, lines, first, draft)
 
 
 def add_jepsen_lines(lines: Sequence[bytes], first: int, draft: Draft) -> bool:
-    """The same for events as Jepsen has them."""
+    """Like `add_json_lines`, but for Jepsen's events."""
     events = _decoded(_JEPSEN_LINES, lines, draft)
     return events is not None and _add(_answered(events), lines, first, draft)
 
 
 def _decoded(decoder: msgspec.json.Decoder[E], lines: Sequence[bytes], draft: Draft) -> list[E] | None:
-    """The events of these lines of JSON; None where one is not plain."""
+    """Decode the lines, or return None if any is not plain."""
     text = b"\n".join(lines)
     each_begins = text.startswith(b"{") and text.count(b"\n{") == len(lines) - 1
     if not each_begins or draft.limits.depth_max < _DEPTH or not draft.takes_all(len(lines)):
@@ -71,7 +72,7 @@ def _decoded(decoder: msgspec.json.Decoder[E], lines: Sequence[bytes], draft: Dr
 
 
 def _answered(events: list[_JepsenEvent]) -> list[_JepsenEvent]:
-    """The same events, of which those that have an answer of their own are ok."""
+    """Turn each event that has an `upheld/answer` into an ok with that value."""
     for event in events:
         if event.answer is not msgspec.UNSET:
             event.type, event.value = Kind.OK, event.answer

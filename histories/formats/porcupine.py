@@ -1,10 +1,11 @@
-"""Operations of Porcupine, a checker for Go, as its `encoding/json` writes them: one after the other, or in one array.
+"""Operations of Porcupine, a linearizability checker for Go, as written by `encoding/json`: concatenated or in an array.
 
     {"ClientId":0,"Input":{"Op":"put","Key":"x","Value":"1"},"Call":100,"Output":{"Value":""},"Return":200}
     {"ClientId":1,"Input":{"Op":"get","Key":"x","Value":""},"Call":300,"Output":{"Value":"7"},"Return":400}
 
-What stands in `Input` and `Output` is up to each test; the usual names of columns are understood there. Its events, a call and
-a return with one `Id`, are read too.
+Each test defines its own `Input` and `Output`; their fields are matched against the common column names. Porcupine's
+event
+form, a call and a return with the same `Id`, is also supported.
 """
 
 from __future__ import annotations
@@ -30,26 +31,25 @@ NAME = "porcupine"
 _OPERATION: Final = frozenset({"Input", "Call", "Output", "Return"})
 _EVENT: Final = frozenset({"Kind", "Value", "Id"})
 _NEVER: Final = 2**63 - 1
-"""When an operation returns that did not."""
+"""The return time of an operation that did not return."""
 _BY_NUMBER: Final = ("get", "put", "append")
-"""What numbers mean in Porcupine's own test of a key-value store, and in those that were made after it."""
+"""The numeric operation codes of Porcupine's own key-value test, and of tests derived from it."""
 _ZEROS: Final = ("", 0)
-"""What Go's variables hold at first."""
+"""Go's zero values."""
 
 
 def recognise(head: bytes) -> bool:
-    """Whether the first object has the fields of its operations, or of its events."""
+    """Return whether the first object is a Porcupine operation or event."""
     first = first_object(head)
     return first.keys() >= _OPERATION or (first.keys() >= _EVENT and isinstance(first["Kind"], bool))
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the operations."""
     found = objects(source, draft)
     first = next(found, None)
-    told = chain(() if first is None else (first,), found)
+    entries = chain(() if first is None else (first,), found)
     records, seen = Records(draft), _Seen()
-    for line, each in _joined(told, draft) if first and not first[1].keys() >= _OPERATION else told:
+    for line, each in _joined(entries, draft) if first and not first[1].keys() >= _OPERATION else entries:
         try:
             row = _row(each)
         except MalformedHistory as problem:
@@ -59,67 +59,69 @@ def read(source: Source, draft: Draft) -> None:
         row["op"] = _BY_NUMBER[row["op"]] if type(row["op"]) is int else row["op"]
         records.add(line, row)
     if seen.has_numbers:
-        draft.notes.append(f"operations 0, 1 and 2 are taken for {', '.join(_BY_NUMBER)}, as in Porcupine's own tests")
+        draft.notes.append(f"operations 0, 1 and 2 are read as {', '.join(_BY_NUMBER)}, as in Porcupine's own tests")
     zero = next((zero for zero in _ZEROS if zero in seen.read - seen.written), MISSING)
     if not isinstance(zero, Missing):
         draft.header = msgspec.structs.replace(draft.header, initial=zero)
-        draft.notes.append(f"everything holds {brief(zero)} at first, as in Go: it was read, and never written")
+        draft.notes.append(
+            f"the initial value is assumed to be {brief(zero)}, Go's zero value: it was read but never written"
+        )
     records.end()
 
 
 def _joined(events: Iterable[tuple[int, dict[str, Any]]], draft: Draft) -> Iterator[tuple[int, dict[str, Any]]]:
-    """The operations of which these events are the calls and returns; their order is all that is known of their times."""
+    """Pair call and return events into operations. Their positions serve as timestamps."""
     called: dict[Any, tuple[int, dict[str, Any]]] = {}
     for place, (line, event) in enumerate(events):
         name = brief(event.get("Id"))
         if event.get("Kind") is False:
-            told = {"ClientId": event.get("ClientId", 0), "Input": event.get("Value"), "Call": place}
-            called[name] = (line, told)
+            fields = {"ClientId": event.get("ClientId", 0), "Input": event.get("Value"), "Call": place}
+            called[name] = (line, fields)
         elif name in called:
-            begun, told = called.pop(name)
-            yield begun, {**told, "Output": event.get("Value"), "Return": place}
+            begun, fields = called.pop(name)
+            yield begun, {**fields, "Output": event.get("Value"), "Return": place}
         else:
             draft.leave_out(
                 MalformedHistory(
-                    f"{name} returns, and was never called",
+                    f"return {name} has no matching call",
                     line=line,
                     field="Id",
-                    hint="A return has the Id of its call",
+                    hint="A return must have the same Id as its call",
                 )
             )
-    for line, told in called.values():
-        yield line, {**told, "Output": None, "Return": _NEVER}
+    for line, fields in called.values():
+        yield line, {**fields, "Output": None, "Return": _NEVER}
 
 
-def _row(told: Mapping[str, Any]) -> dict[str, Any]:
-    """An operation as a row of a table."""
-    if lacking := sorted(_OPERATION - told.keys()):
+def _row(fields: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert an operation to a table row."""
+    if lacking := sorted(_OPERATION - fields.keys()):
         raise MalformedHistory("missing", field=lacking[0], hint="An operation has Input, Call, Output and Return")
-    asked, answered = _parts(told["Input"]), _parts(told["Output"])
-    action = _said(asked, "action")
+    request, response = _parts(fields["Input"]), _parts(fields["Output"])
+    action = _said(request, "action")
     if isinstance(action, bool) or (type(action) is int and not 0 <= action < len(_BY_NUMBER)):
         raise MalformedHistory(
-            f"{brief(action)} may be any operation", field="Input", hint="Write its name, such as get"
+            f"unknown operation code {brief(action)}", field="Input", hint="Write its name, such as get"
         )
-    is_absent = any(answered.get(name) is False for name in ("Found", "Exists"))
+    is_absent = any(response.get(name) is False for name in ("Found", "Exists"))
     return {
-        "client": told.get("ClientId", 0),
+        "client": fields.get("ClientId", 0),
         "op": action,
-        "key": _said(asked, "key"),
-        "value": None if action in (0, "get", "Get", "read", "Read") else _said(asked, "value"),
-        "result": None if is_absent else _said(answered, "result", "value"),
-        "error": _said(answered, "error") or None,
-        "start": told["Call"],
-        "end": None if told["Return"] == _NEVER else told["Return"],
+        "key": _said(request, "key"),
+        "value": None if action in (0, "get", "Get", "read", "Read") else _said(request, "value"),
+        "result": None if is_absent else _said(response, "result", "value"),
+        "error": _said(response, "error") or None,
+        "start": fields["Call"],
+        "end": None if fields["Return"] == _NEVER else fields["Return"],
     }
 
 
 class _Seen:
-    """What was seen in all operations.
+    """Facts collected from all operations.
 
     Attributes:
-        has_numbers: whether one had a number for its name.
-        read, written: which of the values were read, and written, that Go's variables hold at first.
+        has_numbers: Whether any operation has a numeric code.
+        read, written: The Go zero values that were read, and that were written.
     """
 
     def __init__(self) -> None:
@@ -127,20 +129,19 @@ class _Seen:
         self.read, self.written = set[Any](), set[Any]()
 
     def look_at(self, row: Mapping[str, Any]) -> None:
-        """See one more."""
         self.has_numbers |= type(row["op"]) is int
         value, result = row["value"], row["result"]
         self.written.update(zero for zero in _ZEROS if same(value, zero))
         self.read.update(zero for zero in _ZEROS if value is None and same(result, zero))
 
 
-def _parts(told: Any) -> Mapping[str, Any]:
-    return told if isinstance(told, Mapping) else {"value": told}
+def _parts(fields: Any) -> Mapping[str, Any]:
+    return fields if isinstance(fields, Mapping) else {"value": fields}
 
 
-def _said(told: Mapping[str, Any], *meanings: str) -> Any:
-    """The first field that means one of these."""
+def _said(fields: Mapping[str, Any], *meanings: str) -> Any:
+    """Return the first field that has one of the given roles, or None."""
     for meaning in meanings:
-        if (name := name_of(meaning, told)) is not None:
-            return told[name]
+        if (name := name_of(meaning, fields)) is not None:
+            return fields[name]
     return None

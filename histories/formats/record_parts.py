@@ -1,4 +1,4 @@
-"""Rows that are objects, whose fields are the columns of a table: what these are is known when all rows are."""
+"""A table built from rows that are objects. Its columns are known only after all rows have been read."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from .rows import add_table
 
 
 class Records:
-    """Takes such rows, which wait part by part until the last one came.
+    """Buffers object rows in batches until the last one has been read.
 
     Attributes:
-        rows: the last ones, at least two where there are more.
-        lines: their lines.
+        rows: The most recent rows; at least two if there are that many.
+        lines: Their line numbers.
     """
 
     def __init__(self, draft: Draft, *, is_text: bool = False) -> None:
@@ -27,10 +27,10 @@ class Records:
         self.rows: list[dict[str, Any]] = []
         self.lines: list[int] = []
 
-    def add(self, line: int, told: dict[str, Any]) -> None:
-        """Take a row; a field that it lacks is an empty cell."""
-        self._names.update(dict.fromkeys(told))
-        self.rows.append(told)
+    def add(self, line: int, fields: dict[str, Any]) -> None:
+        """Add a row. A missing field is an empty cell."""
+        self._names.update(dict.fromkeys(fields))
+        self.rows.append(fields)
         self.lines.append(line)
         if len(self.rows) >= PART_ROWS + KEPT:
             self._shelf.put((self.rows[:-KEPT], self.lines[:-KEPT]))
@@ -38,21 +38,21 @@ class Records:
 
     @property
     def headings(self) -> Headings:
-        """What the names of all fields mean."""
+        """The roles of all field names seen so far."""
         return Headings(list(self._names), self._draft.columns)
 
     def columns(self, headings: Headings, rows: Sequence[Mapping[str, Any]]) -> dict[str, Cells]:
-        """These rows in columns, by what they mean."""
+        """Return `rows` as columns by role."""
         absent = "" if self._is_text else MISSING
         names = {meaning: headings.names[place] for meaning, place in headings.places.items()}
         return {meaning: [row.get(name, absent) for row in rows] for meaning, name in names.items()}
 
     def before(self, headings: Headings) -> Iterator[dict[str, Cells]]:
-        """All rows but the last ones, in columns, part by part."""
+        """Yield the rows before `self.rows`, as batches of columns."""
         return (self.columns(headings, rows) for rows, _ in self._shelf)
 
     def end(self) -> None:
-        """Add all rows to the draft."""
+        """Add all rows to the history."""
         headings = self.headings
 
         def parts() -> Iterator[RowBatch]:

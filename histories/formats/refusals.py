@@ -1,4 +1,4 @@
-"""Which errors of a failed compare-and-set say that it saw another value than it was told to replace."""
+"""Recognition of the compare-and-set errors that mean that the current value differed from the expected one."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ _WORDS: Final = frozenset(
     }
 )
 _CODES: Final = frozenset({20, 22})
-"""Maelstrom's numbers of `key-does-not-exist` and `precondition-failed`."""
+"""Maelstrom's error codes for `key-does-not-exist` and `precondition-failed`."""
 
 
 def is_mismatch(error: Value) -> bool:
-    """Whether it is such an error, by itself or with a text beside it; none at all is one, too, which some call false or 0."""
+    """Return whether `error`, or its first element, indicates a mismatch. No error (null, false or 0) counts as one."""
     if isinstance(error, tuple):
         error = error[0] if error else None
     if isinstance(error, str):

@@ -1,4 +1,4 @@
-"""Every format of histories, and which of them a file is in."""
+"""The list of history formats, and detection of a file's format."""
 
 from __future__ import annotations
 
@@ -32,33 +32,33 @@ C = TypeVar("C", bound=Codec)
 CODECS: Final[Sequence[Codec]] = (
     etcd, porcupine, spans, records, jepsen_json, jsonl, json_array, kv_log, edn_events, jepsen_log, table, logfmt, short,
 )  # fmt: skip
-"""Every format that histories are read from, in the order in which they are tried."""
+"""The readable formats, in the order in which detection tries them."""
 
 WRITERS: Final[Sequence[Writer]] = (jsonl, json_array, edn_events, jepsen_json, table, short)
-"""Every format that histories are written in."""
+"""The writable formats."""
 
 MINIMAL: Final = (
     '{"process":0,"type":"invoke","f":"write","value":7}',
     '{"process":0,"type":"ok","f":"write"}',
 )
-"""The lines of a history as short as can be."""
+"""The lines of a minimal history, shown in error messages."""
 
 LONG_HEAD_BYTES: Final = 1 << 20
-"""How far into a file the first event is looked for, where others write before it."""
+"""How far to search for the first event if other output precedes it."""
 
 _BANNER_BYTES: Final = 1 << 16
-"""How long a banner may be: whether the history begins behind it is asked at each of its lines."""
+"""The maximum size of a banner before the history. Detection is retried at each of its lines."""
 
 _BEGINS: Final = str(Kind.INVOKE).encode()
 _FIRST_BYTES: Final = 500
-"""How far into a history the word for that has to stand which others wrote something before."""
+"""After a banner, the word `invoke` must occur within this many bytes of the start of the history."""
 
 
 def named(name: str, codecs: Sequence[C]) -> C:
-    """The format of this name.
+    """Return the format called `name`.
 
     Raises:
-        UsageError: there is none.
+        UsageError: There is no such format.
     """
     for codec in codecs:
         if name == codec.NAME:
@@ -67,16 +67,16 @@ def named(name: str, codecs: Sequence[C]) -> C:
 
 
 def recognise(source: Source, draft: Draft, codecs: Sequence[Codec] = CODECS) -> Codec:
-    """The codec for a file, which is made ready for it: without what stands around the events.
+    """Detect the format of `source`, and set up `source` to strip any text around the events.
 
     Raises:
-        MalformedHistory: it is empty, or in no known format.
+        MalformedHistory: The file is empty or its format is unknown.
     """
     if not source.head().strip():
         raise empty()
     found = _recognised(source, codecs)
     if len(codecs) == 1:
-        return codecs[0]  # it says what is wrong
+        return codecs[0]  # its reader reports any error
     head = source.head()
     if draft.columns and found not in {porcupine, etcd, spans}:
         is_logfmt = found is logfmt or logfmt.is_asked_for(head, draft.columns)
@@ -84,9 +84,9 @@ def recognise(source: Source, draft: Draft, codecs: Sequence[Codec] = CODECS) ->
     if found:
         return found
     if records.tells_operations(head):
-        return records  # it says which column is missing
+        return records  # its reader reports the missing column
     if head.lstrip().startswith(b"{"):
-        return jsonl  # it says which field is missing
+        return jsonl  # its reader reports the missing field
     if found := _behind_a_banner(source, draft):
         return found
     if table.looks_like_a_table(head):
@@ -95,7 +95,7 @@ def recognise(source: Source, draft: Draft, codecs: Sequence[Codec] = CODECS) ->
 
 
 def _recognised(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
-    """The codec for a file whose events are a list in an object, or stand behind what a logger writes, or as they are."""
+    """Detect the format of events that are bare, nested in an object, or embedded in log lines."""
     if found := _first(codecs, source.head()):
         return found
     head = source.head(LONG_HEAD_BYTES)
@@ -108,7 +108,7 @@ def _recognised(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | Non
 
 
 def _inside(source: Source, head: bytes, codecs: Sequence[Codec]) -> Codec | None:
-    """The codec for events that are a list in an object, or stand behind what a logger writes."""
+    """Detect the format of events that are nested in an object or embedded in log lines."""
     if (at := json_array.list_in(head) or edn_events.list_in(head)) and (found := _first(codecs, head[at:])):
         source.skip(at)
         source.is_enclosed = True
@@ -126,10 +126,10 @@ def _first(codecs: Sequence[Codec], head: bytes) -> Codec | None:
 
 
 def _behind_a_banner(source: Source, draft: Draft) -> Codec | None:
-    """The codec for what follows some lines that are none of the history.
+    """Detect the format of a history that follows unrelated lines, and skip those.
 
     Raises:
-        MalformedHistory: there are such lines, and the draft is not lenient.
+        MalformedHistory: There are such lines and reading is not lenient.
     """
     head = source.head(_BANNER_BYTES)
     for at in (match.end() for match in re.finditer(rb"\n(?=[^\S\n]*\S)", head)):
@@ -138,28 +138,26 @@ def _behind_a_banner(source: Source, draft: Draft) -> Codec | None:
             found := _first(CODECS, rest)
         ):
             line = head.count(b"\n", 0, at) + 1
-            told = f"no event; the history begins in line {line}. --lenient leaves out what stands before it"
-            draft.leave_out(MalformedHistory(told, line=1))
+            message = f"not an event; the history starts on line {line}. Pass --lenient to skip the lines before it"
+            draft.leave_out(MalformedHistory(message, line=1))
             source.skip(at)
             return found
     return None
 
 
 def is_history(source: Source) -> bool:
-    """Whether it begins like a history; it is made ready to be read."""
+    """Return whether `source` starts like a history, and if so set it up for reading."""
     return _recognised(source) is not None
 
 
 def empty() -> MalformedHistory:
-    """What to say of a file without a line."""
     return MalformedHistory("the file is empty", hint="A history has at least one line")
 
 
 def _unknown(head: bytes) -> MalformedHistory:
-    """What to say of a file that begins like this, and in which nobody recognises a history."""
     return MalformedHistory(
-        "in no known format" if _is_text(head) else "not UTF-8 text, and in no known format",
-        hint=f"A history has at least two lines, such as {' and '.join(MINIMAL)}; `upheld list formats` has all formats",
+        "unrecognized format" if _is_text(head) else "unrecognized format, and not UTF-8 text",
+        hint=f"A history has at least two lines, such as {' and '.join(MINIMAL)}; see `upheld list formats`",
     )
 
 

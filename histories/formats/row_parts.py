@@ -1,4 +1,4 @@
-"""The rows of a long table while they are read: they are added, or wait, part by part."""
+"""Buffering of the rows of a text table, which are added or spilled in batches."""
 
 from __future__ import annotations
 
@@ -12,16 +12,18 @@ from .parts import ColumnTable, RowBatch
 from .rows import add_table
 
 PART_ROWS: Final = 10_000
-"""So many rows are read at once."""
+"""The number of rows per batch."""
 KEPT: Final = 2
-"""The last row may be torn, which the one before it helps to tell."""
+"""The number of final rows held back: the last may be truncated, and the one before it helps to detect that."""
 
 
 class TextRows:
-    """Takes all rows of a table but the last, whose cells are text.
+    """Collects the rows of a text table.
 
-    Each that is an event is added at once if it means the same whatever the others say. Others wait: operations have to be
-    sorted; and of times only those in nanoseconds need no look at all of them.
+    Event rows are added immediately if their meaning does not depend on other rows. Operation rows wait, because they
+    must be
+    sorted. So do rows with times that are not declared as nanoseconds, because the unit is inferred from the whole
+    column.
     """
 
     def __init__(self, headings: Headings, draft: Draft) -> None:
@@ -31,7 +33,7 @@ class TextRows:
         self._may_wait = headings.tells_operations or headings.missing is not None or not in_ns
 
     def take_all_but_last(self, columns: dict[str, list[str]], lines: list[int]) -> None:
-        """Take these rows but the last two, and forget them."""
+        """Take all but the last two rows, removing them from `columns` and `lines`."""
         if len(lines) > KEPT:
             self._take({meaning: column[:-KEPT] for meaning, column in columns.items()}, lines[:-KEPT])
             del lines[:-KEPT]
@@ -46,17 +48,17 @@ class TextRows:
             self._add(lambda: iter([rows]))
 
     def before(self) -> Iterator[Mapping[str, Iterable[str]]]:
-        """What the rows that were taken had in the columns that hold actions and values, part by part."""
+        """Yield the action and value columns of the rows taken so far, in batches."""
         yield from (rows.columns for rows in self._shelf)
         for part in self._draft.so_far():
             yield {"action": map(cell_of, part.actions), "value": map(cell_of, part.values)}
 
     def end(self, columns: dict[str, list[str]], lines: Sequence[int]) -> None:
-        """Take the last rows, and add all that waited."""
+        """Take the last rows, and add all buffered rows to the history."""
         self._take(columns, lines)
         if self._may_wait:
             self._add(lambda: iter(self._shelf))
-        self._draft.notes[:] = dict.fromkeys(self._draft.notes)  # each part has the same ones
+        self._draft.notes[:] = dict.fromkeys(self._draft.notes)  # each batch adds the same notes
 
     def _add(self, parts: Callable[[], Iterator[RowBatch]]) -> None:
         add_table(ColumnTable(self._headings, parts, is_text=True, dates=self._draft.dates), self._draft)

@@ -1,4 +1,4 @@
-"""What the rows of operations and of events have in common."""
+"""Parsing of the columns that operation rows and event rows have in common."""
 
 from __future__ import annotations
 
@@ -9,21 +9,20 @@ from ..event import MISSING, Missing, Process
 from ..values import Value
 from .cells import process_of, word_of
 from .codec import Draft
+from .outcomes import READING
 from .parts import Cells, ColumnTable, RowBatch
 from .row_columns import RowColumns
 
-READING: Final = frozenset({"read", "get", "r", "load", "fetch", "lookup", "query", "retrieve"})
-"""Actions that found nothing where their result is empty."""
 _SWAPS: Final = re.compile(r"cas\b|compare|cmpxchg|test.?and.?set|replace", re.IGNORECASE)
-"""Actions with an old value and a new one."""
+"""The actions that take an old and a new value."""
 
 
 class RowReader:
-    """Reads rows that follow one another.
+    """Parses a batch of rows.
 
     Attributes:
-        rows: they themselves.
-        columns: what their columns say.
+        rows: The raw rows.
+        columns: The parser of their columns.
     """
 
     def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
@@ -31,11 +30,10 @@ class RowReader:
         self._is_text = table.is_text
 
     def action(self) -> Cells:
-        """What was done."""
         return self.columns.read("action", self._word)
 
     def arguments(self, action: Cells) -> Cells:
-        """What was asked for; of a compare-and-set, whose two values may stand in two columns, both."""
+        """Return each row's argument. For a compare-and-set with two value columns, it is the pair (expected, new)."""
         values, expected = self.columns.values("value"), self.columns.values("expected")
         for row, old in enumerate(expected if "expected" in self.rows.columns else ()):
             new = values[row]
@@ -46,11 +44,10 @@ class RowReader:
         return values
 
     def processes(self) -> Cells:
-        """Who did it."""
         return self.columns.read("process", _process)
 
     def common(self, action: Cells) -> dict[str, Cells]:
-        """What events and operations have in common."""
+        """Return the action, key, session and node columns."""
         return {
             "action": action,
             "key": [unless_missing(key) for key in self.columns.values("key")],
@@ -69,15 +66,13 @@ def _process(cell: Any) -> Process:
 
 
 def reads(action: Any) -> bool:
-    """Whether this action asks what is there."""
     return str(action).lower() in READING
 
 
 def wrong(error: Value | Missing) -> Value:
-    """What went wrong; None where nothing did, which some call false or 0."""
+    """Return the error, or None if the cell means no error: empty, false or 0."""
     return None if isinstance(error, Missing) or error is False or error == 0 else error
 
 
 def unless_missing(value: Value | Missing) -> Value:
-    """The value, None where there is none."""
     return None if isinstance(value, Missing) else value

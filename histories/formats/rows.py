@@ -1,4 +1,4 @@
-"""A table as a history: one row an event, or one row an operation with its begin and end."""
+"""Conversion of a table to events. Each row is an event, or an operation with a start and an end time."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ _NAMED_MAX: Final = 10
 
 
 def add_table(table: ColumnTable, draft: Draft) -> None:
-    """Add what the rows tell, and say how their times were understood.
+    """Add the rows of `table` to `draft`, with notes on how times were read and which columns were ignored.
 
     Raises:
-        MalformedHistory: a column is missing, or a cell is not what it should be and the draft is not lenient.
+        MalformedHistory: A column is missing, or a cell is invalid and reading is not lenient.
     """
     if table.headings.missing:
         raise table.headings.complaint()
@@ -31,11 +31,10 @@ def add_table(table: ColumnTable, draft: Draft) -> None:
             _add_events(rows, table, draft)
     if unused := table.headings.unused:
         more = f" and {len(unused) - _NAMED_MAX} more" if len(unused) > _NAMED_MAX else ""
-        draft.notes.append(f"not looked at: {', '.join(unused[:_NAMED_MAX])}{more}")
+        draft.notes.append(f"ignored columns: {', '.join(unused[:_NAMED_MAX])}{more}")
 
 
 def _add_events(rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
-    """Add the event of each row, in their order."""
     reader = RowReader(rows, table, draft)
     columns = reader.columns
     kind, action = columns.read("type", _kind), reader.action()
@@ -46,7 +45,7 @@ def _add_events(rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
         elif each is Kind.OK and value[row] is MISSING and reads(action[row]):
             value[row] = None
         error[row] = wrong(error[row]) if each in {Kind.INVOKE, Kind.OK} else unless_missing(error[row])
-    told = {
+    fields = {
         "process": reader.processes(),
         "kind": kind,
         "value": value,
@@ -54,14 +53,14 @@ def _add_events(rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
         "error": error,
         **reader.common(action),
     }
-    kept = [row for row in range(columns.size) if row not in columns.broken]
-    if len(kept) < columns.size:
-        told = {name: [column[row] for row in kept] for name, column in told.items()}
-    draft.add_rows([rows.lines[row] for row in kept], **told)
+    valid = [row for row in range(columns.size) if row not in columns.broken]
+    if len(valid) < columns.size:
+        fields = {name: [column[row] for row in valid] for name, column in fields.items()}
+    draft.add_rows([rows.lines[row] for row in valid], **fields)
 
 
 def _kind(cell: Any) -> Kind:
     kind = kind_named(cell)
     if kind is None:
-        raise MalformedHistory(f"unknown type {to_json(cell)[:60]}", hint="It is one of invoke, ok, fail, info")
+        raise MalformedHistory(f"unknown type {to_json(cell)[:60]}", hint="Use one of invoke, ok, fail, info")
     return kind

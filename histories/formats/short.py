@@ -1,4 +1,4 @@
-"""The short notation (`histories.words`) as a file format: histories that somebody wrote by hand."""
+"""The short notation (`histories.event_notation`) as a file format, for histories written by hand."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _HEADER: Final = b"# "
 
 
 def recognise(head: bytes) -> bool:
-    """Whether the first line that is no comment tells an event."""
+    """Return whether the first line that is not a comment is an event."""
     for line in head.split(b"\n"):
         try:
             if parse_event(line.decode(errors="replace")) is not None:
@@ -36,15 +36,14 @@ def recognise(head: bytes) -> bool:
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the events of the lines."""
     read_lines(source, draft, _line, PlainLines().add, closed=False)
 
 
 def write(history: Paged) -> Iterator[bytes]:
-    """A line to each event, as `render_event` has it; what the header says, if anything, stands in a comment before them.
+    """Yield one line per event, as `render_event` formats it. A non-empty header is written first, as a comment.
 
     Raises:
-        UsageError: an extra field has the name of a field.
+        UsageError: An extra field has the name of a standard field.
     """
     if history.header != EMPTY_HEADER:
         yield _HEADER + encode_header(history.header)
@@ -55,8 +54,8 @@ def write(history: Paged) -> Iterator[bytes]:
 def _lines(columns: Columns) -> Iterator[bytes]:
     def rest(index: int) -> str:
         error = columns.errors.get(index)
-        told = "" if error is None else f" error={word(error)}"
-        return told + render_extra(columns.extras.get(index, NOTHING))
+        text = "" if error is None else f" error={word(error)}"
+        return text + render_extra(columns.extras.get(index, NOTHING))
 
     return spelt(
         (columns.process, lambda code: word(columns.processes[code])),

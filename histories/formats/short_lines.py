@@ -1,4 +1,4 @@
-"""Many lines of the short notation at once, where all are written as `short` writes them: the fast way for long files."""
+"""The fast path for the short notation: parses many lines at once if all have the form that `short` writes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _STRING: Final = r'"(?:[^"\\\n]|\\.)*+"'
 _FLAT: Final = rf'\[(?:[^"\[\]\n]|{_STRING})*+\]'
 _NESTED: Final = rf'\[(?:[^"\[\]\n]|{_STRING}|{_FLAT})*+\]'
 _LIST: Final = rf'\[(?:[^"\[\]\n]|{_STRING}|{_NESTED})*+\]'
-"""As deep as a transaction that reads lists."""
+"""A list nested no deeper than a transaction that reads lists."""
 _VALUE: Final = rf"{_WORD}|{_STRING}|{_LIST}"
 _LINE: Final = re.compile(
     rf"""^({_WORD})[ ]+({"|".join(Kind)})[ ]+({_WORD})
@@ -33,7 +33,7 @@ _KNOWN_MAX: Final = 1 << 16
 
 
 class PlainLines:
-    """Adds lines at once, and remembers what their words mean."""
+    """Parses batches of lines, caching the values of their tokens."""
 
     def __init__(self) -> None:
         name, text = (int, str), (str,)
@@ -42,7 +42,7 @@ class PlainLines:
         self._node, self._session = _Known(_of(*text), None), _Known(_of(*name), None)
 
     def add(self, lines: Sequence[bytes], first: int, draft: Draft) -> bool:
-        """Add the events of lines, of which the first has that number; whether they were plain, otherwise none is added."""
+        """Add the events of `lines`, starting at line `first`. Return False, and add nothing, unless all are plain."""
         if not draft.takes_all(len(lines)):
             return False
         try:
@@ -69,31 +69,30 @@ class PlainLines:
 
 
 class _Known(dict[str, Any]):
-    """What words mean that were met last; nothing at all means `absent`."""
+    """A bounded cache of parsed tokens. The empty token maps to `absent`."""
 
     def __init__(self, meaning: Callable[[str], Any], absent: Any = ...) -> None:
         super().__init__()
         self._meaning, self._absent = meaning, absent
 
     def __missing__(self, word: str) -> Any:
-        told = self[word] = self._meaning(word) if word else self._absent
-        return told
+        value = self[word] = self._meaning(word) if word else self._absent
+        return value
 
     def all(self, words: Sequence[str]) -> list[Any]:
-        """What each of these means."""
         if len(self) > _KNOWN_MAX:
             self.clear()
         return list(map(self.__getitem__, words))
 
 
 def _of(*types: type) -> Callable[[str], Any]:
-    """The meaning of words that have one of these types; others are left to those who say what is wrong."""
+    """Return a parser that accepts only the given types. The slow path reports the error for any other."""
 
     def meaning(word: str) -> Any:
-        told = value_of(word)
-        if type(told) not in types:
-            raise MalformedHistory("of another type")
-        return told
+        value = value_of(word)
+        if type(value) not in types:
+            raise MalformedHistory("wrong type")
+        return value
 
     return meaning
 
@@ -101,5 +100,5 @@ def _of(*types: type) -> Callable[[str], Any]:
 def _key(word: str) -> Any:
     key = value_of(word)
     if key is None:
-        raise MalformedHistory("no key")
+        raise MalformedHistory("invalid key")
     return key

@@ -1,10 +1,11 @@
-"""Spans of OpenTelemetry as JSON (OTLP): what a collector's file exporter writes, one object a line.
+"""OpenTelemetry spans in OTLP JSON, as a collector's file exporter writes them, one object per line.
 
     {"resourceSpans":[{"scopeSpans":[{"spans":[{"name":"put","startTimeUnixNano":"1772359200100000000",
       "endTimeUnixNano":"1772359200200000000","attributes":[{"key":"client","value":{"intValue":"0"}}, ...]}]}]}]}
 
-A span is an operation; who did it, on which key and what came of it is said by its attributes, or those of its resource, which
-are columns: `--columns process=thread.id,key=cache.key`.
+Each span is an operation. Its attributes and those of its resource are the columns that give the client, key and
+result:
+`--columns process=thread.id,key=cache.key`.
 """
 
 from __future__ import annotations
@@ -28,45 +29,45 @@ _SPANS: Final = b'"resourceSpans"'
 _WHOLE: Final = re.compile(r"-?\d{1,20}", re.ASCII)
 _CLIENT: Final = 3
 _FINE: Final = (0, 1)
-"""A status that nobody set says that nothing went wrong."""
+"""The status codes that mean success: unset and ok."""
 
 
 def recognise(head: bytes) -> bool:
-    """Whether it begins with an object that holds the spans of resources."""
+    """Return whether `head` starts with an object that has `resourceSpans`."""
     return head.lstrip()[:1] in {b"{", b"["} and _SPANS in head[:200]
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add the operations that spans tell; spans that lack the attribute which says what was done are no operations."""
+    """Add the spans to `draft` as operations. Spans without the action attribute are ignored."""
     names, of_clients = dict[str, None](), set[str]()
-    shelf, part = draft.shelf(), list[tuple[int, dict[str, Any]]]()
-    for line, told in objects(source, draft):
-        for span in _spans(told):
+    buffer, part = draft.shelf(), list[tuple[int, dict[str, Any]]]()
+    for line, fields in objects(source, draft):
+        for span in _spans(fields):
             names.update(dict.fromkeys(span))
             if span["span.kind"] == _CLIENT:
                 of_clients.update(span)
             part.append((line, span))
         if len(part) >= PART_ROWS:
-            shelf.put(part)
+            buffer.put(part)
             part = []
-    shelf.put(part)
+    buffer.put(part)
     headings = Headings(list(names), draft.columns)
     action = headings.names[headings.places["action"]] if "action" in headings.places else "name"
     records, others = Records(draft), 0
-    for line, span in chain.from_iterable(shelf):
+    for line, span in chain.from_iterable(buffer):
         kind = span.pop("span.kind")
         if action in span and (kind == _CLIENT or action not in of_clients):
             records.add(line, span)
         else:
             others += 1
     if others:
-        draft.notes.append(f"passed over {others} spans that are no operations of clients")
+        draft.notes.append(f"ignored {others} spans that are not client operations")
     records.end()
 
 
-def _spans(told: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
-    """The fields of each span, in the words of tables, with its attributes and those of its resource."""
-    for group in _each(told, "resourceSpans"):
+def _spans(fields: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    """Yield each span as a table row, including its attributes and those of its resource."""
+    for group in _each(fields, "resourceSpans"):
         shared = _attributes(_part(group, "resource"))
         for scope in (*_each(group, "scopeSpans"), *_each(group, "instrumentationLibrarySpans")):
             for span in _each(scope, "spans"):
@@ -82,37 +83,37 @@ def _spans(told: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
                 }
 
 
-def _each(told: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
-    found = told.get(name) or []
+def _each(fields: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
+    found = fields.get(name) or []
     if not isinstance(found, list) or not all(isinstance(each, Mapping) for each in found):
-        raise MalformedHistory("not an array of objects", field=name, hint="Write spans as OTLP's JSON has them")
+        raise MalformedHistory("not an array of objects", field=name, hint="Write the spans as OTLP JSON")
     return found
 
 
-def _part(told: Mapping[str, Any], name: str) -> Mapping[str, Any]:
-    found = told.get(name)
+def _part(fields: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+    found = fields.get(name)
     return found if isinstance(found, Mapping) else {}
 
 
-def _attributes(told: Mapping[str, Any]) -> dict[str, Any]:
-    return {str(each.get("key")): _value(each.get("value")) for each in _each(told, "attributes")}
+def _attributes(fields: Mapping[str, Any]) -> dict[str, Any]:
+    return {str(each.get("key")): _value(each.get("value")) for each in _each(fields, "attributes")}
 
 
-def _value(told: Any) -> Any:
-    """What an attribute says. Whole numbers are text there, since they may have 64 bits."""
-    if not isinstance(told, Mapping) or not told:
+def _value(encoded: Any) -> Any:
+    """Decode an attribute value. OTLP writes integers as strings, since they may have 64 bits."""
+    if not isinstance(encoded, Mapping) or not encoded:
         return None
-    kind, value = next(iter(told.items()))
+    kind, value = next(iter(encoded.items()))
     match kind:
         case "intValue" if _WHOLE.fullmatch(str(value)):
             return int(value)
         case "arrayValue":
-            return [_value(each) for each in _each(_part(told, kind), "values")]
+            return [_value(each) for each in _each(_part(encoded, kind), "values")]
         case "kvlistValue":
-            return {str(each.get("key")): _value(each.get("value")) for each in _each(_part(told, kind), "values")}
+            return {str(each.get("key")): _value(each.get("value")) for each in _each(_part(encoded, kind), "values")}
     return value
 
 
-def _nanoseconds(told: Any) -> int | None:
-    """A time; 0 is what a span has that did not end."""
-    return int(told) or None if isinstance(told, int | str) and _WHOLE.fullmatch(str(told)) else None
+def _nanoseconds(time: Any) -> int | None:
+    """Parse a timestamp. 0 means that the span did not end."""
+    return int(time) or None if isinstance(time, int | str) and _WHOLE.fullmatch(str(time)) else None

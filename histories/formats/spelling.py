@@ -1,4 +1,4 @@
-"""Columns as text, many lines at a time: whatever events have in common is spelt once."""
+"""Formatting of columns as lines of text, in batches, with a cache of each code's text."""
 
 from __future__ import annotations
 
@@ -9,47 +9,47 @@ from typing import Any, Final, TypeAlias
 from ..columns import ABSENT, NO_TIME, Codes, Columns
 
 Spell: TypeAlias = Callable[[int], str]
-"""The text of a code, with whatever stands before it in a line."""
+"""Returns the text for a code, including the separator before it."""
 
 LINES: Final = 4096
-"""How many are made at a time."""
+"""The number of lines formatted per batch."""
 _KEPT_MAX: Final = 1 << 16
-"""How many texts of a column are remembered."""
+"""The maximum number of cached texts per column."""
 
 
 def spelt(*columns: tuple[Codes, Spell]) -> Iterator[bytes]:
-    """Lines, many at a time: each is what its codes in these columns are spelt as, one after the other."""
-    texts = [(codes, _Texts(spell)) for codes, spell in columns]
+    """Yield batches of lines. Each line concatenates the formatted codes of one row."""
+    texts = [(codes, _Texts(formatter)) for codes, formatter in columns]
     for begin in range(0, len(columns[0][0]), LINES):
         parts = [map(known.__getitem__, codes[begin : begin + LINES].tolist()) for codes, known in texts]
         yield "".join(chain.from_iterable(zip(*parts, strict=True))).encode()
 
 
 class _Texts(dict[int, str]):
-    """The texts that were spelt last."""
+    """A bounded cache of formatted codes."""
 
-    def __init__(self, spell: Spell) -> None:
+    def __init__(self, formatter: Spell) -> None:
         super().__init__()
-        self._spell = spell
+        self._formatter = formatter
 
     def __missing__(self, code: int) -> str:
         if len(self) >= _KEPT_MAX:
             self.clear()
-        text = self[code] = self._spell(code)
+        text = self[code] = self._formatter(code)
         return text
 
 
-def optional(before: str, table: Sequence[Any], spell: Callable[[Any], str]) -> Spell:
-    """What an event may have: the value of its code, with what stands before it, or nothing."""
-    return lambda code: "" if code == ABSENT else before + spell(table[code])
+def optional(prefix: str, table: Sequence[Any], formatter: Callable[[Any], str]) -> Spell:
+    """Return a formatter for an optional field: `prefix` and the code's value, or nothing if it is absent."""
+    return lambda code: "" if code == ABSENT else prefix + formatter(table[code])
 
 
-def time_after(before: str) -> Spell:
-    """The time, with what stands before it; nothing where an event has none."""
-    return lambda time: "" if time == NO_TIME else f"{before}{time}"
+def time_after(prefix: str) -> Spell:
+    """Return a formatter for the time: `prefix` and the time, or nothing if it is absent."""
+    return lambda time: "" if time == NO_TIME else f"{prefix}{time}"
 
 
-def rest_of(columns: Columns, end: str, spell: Callable[[int], str]) -> tuple[Codes, Spell]:
-    """The last column: what `spell` says of an index whose event has an error or extra fields, and how a line ends."""
+def rest_of(columns: Columns, end: str, formatter: Callable[[int], str]) -> tuple[Codes, Spell]:
+    """Return the last column of a line: `formatter(index)` if the event has an error or extra fields, then `end`."""
     unusual = columns.errors.keys() | columns.extras.keys()
-    return columns.index, lambda index: spell(index) + end if index in unusual else end
+    return columns.index, lambda index: formatter(index) + end if index in unusual else end

@@ -1,11 +1,12 @@
-"""Tables as text: cells between commas, semicolons, tabs or bars, below a row with the names of the columns.
+"""CSV and similar text tables, delimited by commas, semicolons, tabs or bars, with a header row.
 
     client;operation;key;value;result;start;end
     A;put;x;1;;2026-03-01 10:00:00.100;2026-03-01 10:00:00.200
     B;get;x;;7;2026-03-01 10:00:00.300;2026-03-01 10:00:00.400
 
-A row is an operation with its begin and end, or an event with its `type` (invoke, ok, fail, info). What stands above the names
-(a title, empty rows) is passed over. Where no row names them, columns are known by their number: `--columns process=1,action=2`.
+A row is an operation with a start and an end time, or an event with a `type` (invoke, ok, fail, info). Lines above the
+header
+row, such as a title, are ignored. Without a header row, columns are given by number: `--columns process=1,action=2`.
 """
 
 from __future__ import annotations
@@ -34,74 +35,79 @@ NAME = "csv"
 
 _MARKS: Final = ",;\t|"
 _WIDTH_MIN: Final = 2
-"""Rows of more cells do not lose all but one."""
+"""In a table wider than this, a line with a single cell is not a row."""
 _ABOVE_MAX: Final = 30
-"""How many lines may stand above the names."""
+"""The maximum number of lines above the header row."""
 _NAME: Final = re.compile(r"[^{}\[\]:\"\0]{0,60}")
 
 
 def recognise(head: bytes) -> bool:
-    """Whether one of the first rows names columns that tell a history."""
+    """Return whether one of the first rows names the columns of a history."""
     return _names_in(head, {}) is not None
 
 
 def looks_like_a_table(head: bytes) -> bool:
-    """Whether the widest of its first rows has three or more cells that can be names or an operation, and another has as many."""
-    mark, first = _widest(head)
+    """Return whether the widest early row has at least three cells that look like names or an operation.
+
+    At least one other row must be as wide.
+    """
+    delimiter, first = _widest(head)
     return (
         len(first) > 2
         and (all(map(_NAME.fullmatch, first)) or any(cell.strip().lower() in PASSING_ON for cell in first))
-        and sum(line.count(mark) >= len(first) - 1 for line in _first_lines(head)) > 1
+        and sum(line.count(delimiter) >= len(first) - 1 for line in _first_lines(head)) > 1
     )
 
 
 def read(source: Source, draft: Draft) -> None:
-    """Add what the rows tell.
+    """Add the table's rows to `draft`.
 
     Raises:
-        MalformedHistory: a column is missing, or a row is broken and the draft is not lenient.
+        MalformedHistory: A column is missing, or a row is malformed and reading is not lenient.
     """
     found = _names_in(source.head(), draft.columns)
     if found is None:
-        mark, names = _widest(source.head())
+        delimiter, names = _widest(source.head())
         raise _nameless() if any(map(_is_told, names)) else Headings(names, draft.columns).complaint()
-    mark, headings = found
+    delimiter, headings = found
     is_named = not (any(name.isdigit() for name in draft.columns.values()) and _is_a_row(headings))
     if not is_named:
         headings = Headings([str(number) for number in range(1, len(headings.names) + 1)], draft.columns)
     table = _Table(headings, draft, is_below=not is_named)
-    rows = csv.reader(_text(source), delimiter=mark, strict=True)
+    rows = csv.reader(_text(source), delimiter=delimiter, strict=True)
     for line, row in _numbered(rows, draft):
         table.add(line, row)
-    table.end(is_torn=not source.complete)
+    table.end(is_truncated=not source.complete)
     table.taken.end(table.columns, table.lines)
 
 
 def _is_a_row(headings: Headings) -> bool:
-    """Whether what was taken for the names of columns is a row itself: it tells a time, or the type of an event."""
-    told = {meaning: headings.names[place] for meaning, place in headings.places.items()}
-    return any(_is_told(told[meaning]) for meaning in TIMES & told.keys()) or kind_named(told.get("type")) is not None
+    """Return whether the supposed header row is really data: it holds a time or an event type."""
+    cells = {meaning: headings.names[place] for meaning, place in headings.places.items()}
+    return (
+        any(_is_told(cells[meaning]) for meaning in TIMES & cells.keys()) or kind_named(cells.get("type")) is not None
+    )
 
 
 def _is_told(cell: str) -> bool:
-    """Whether it is a number or a date, and no name."""
+    """Return whether `cell` is a number or a date, and therefore not a column name."""
     return cell.strip()[:1].isdigit()
 
 
 def _nameless() -> MalformedHistory:
     return MalformedHistory(
-        "no row names the columns",
-        hint="Write their names above the others, or say which is which: --columns process=1,action=2,value=3,start=4,end=5",
+        "the table has no header row",
+        hint="Add a row of column names, or give the columns by number: --columns process=1,action=2,value=3,start=4,end=5",
     )
 
 
 class _Table:
-    """Rows that become columns, many at once.
+    """Transposes rows into columns, in batches.
 
     Attributes:
-        columns: the last rows, by what their columns mean.
-        lines: their lines.
-        taken: the rows before these.
+        columns: The most recent rows, as columns by role.
+        lines: Their line numbers.
+        taken: The rows before those.
     """
 
     def __init__(self, headings: Headings, draft: Draft, *, is_below: bool) -> None:
@@ -115,7 +121,7 @@ class _Table:
         self._others, self._is_other = 0, False
 
     def add(self, line: int, row: list[str]) -> None:
-        """Take in a row; the names may stand there again, where files were joined."""
+        """Add a row. The header row may be repeated in concatenated files."""
         if row == self._names:
             self._is_below = True
             return
@@ -132,9 +138,9 @@ class _Table:
             if any(cell.strip() for cell in row[self._width :]):
                 self._draft.leave_out(
                     MalformedHistory(
-                        f"{len(row)} cells below {self._width} names",
+                        f"the row has {len(row)} cells, but the header has {self._width}",
                         line=line,
-                        hint="Put a cell that has the mark between cells in it in quotation marks",
+                        hint="Quote any cell that contains the delimiter",
                     )
                 )
                 return
@@ -146,28 +152,28 @@ class _Table:
             self.taken.take_all_but_last(self.columns, self.lines)
 
     def _is_around(self, row: Sequence[str]) -> bool:
-        """Whether it is a line that databases and Markdown draw, or a text below the table."""
+        """Return whether `row` is a horizontal rule, as in database output and Markdown, or text below the table."""
         if len(row) == 1:
             return self._width > _WIDTH_MIN
         return row[len(row) // 2].lstrip(" :").startswith("--") and not any(cell.strip(" :-") for cell in row)
 
-    def end(self, *, is_torn: bool) -> None:
-        """Take in the last rows. One that has no end may have lost a part of its last value."""
+    def end(self, *, is_truncated: bool) -> None:
+        """Process the last rows. A last line without a newline may have a truncated last value."""
         self._turn()
-        if is_torn and self._is_other:
-            self._draft.leave_out(MalformedHistory("the last line is torn, or no row", hint=TORN))
+        if is_truncated and self._is_other:
+            self._draft.leave_out(MalformedHistory("the last line is truncated or is not a row", hint=TORN))
             return
         if self._others:
-            self._draft.notes.append(f"passed over {self._others} lines that are no rows")
+            self._draft.notes.append(f"ignored {self._others} lines that are not rows")
         last = next((meaning for meaning, place in self._places.items() if place == self._width - 1), None)
-        cut = cut_cell(last, self.columns, self.taken.before) if is_torn and self.lines else None
+        cut = cut_cell(last, self.columns, self.taken.before) if is_truncated and self.lines else None
         if cut is not None and cut.whole and last and self._draft.lenient and not self._is_short:
             self.columns[last][-1] = cut.whole
             self._draft.notes.append(cut.told())
-        elif cut is not None or (is_torn and self.lines and self._is_short):
+        elif cut is not None or (is_truncated and self.lines and self._is_short):
             for column in self.columns.values():
                 column.pop()
-            self._draft.leave_out(MalformedHistory("the last line is torn", line=self.lines.pop(), hint=TORN))
+            self._draft.leave_out(MalformedHistory("the last line is truncated", line=self.lines.pop(), hint=TORN))
 
     def _turn(self) -> None:
         for meaning, place in self._places.items():
@@ -177,7 +183,7 @@ class _Table:
 
 
 def _numbered(rows: Any, draft: Draft) -> Iterator[tuple[int, list[str]]]:
-    """The rows, each with the number of its first line."""
+    """Yield each row with its first line number."""
     while True:
         try:
             yield rows.line_num + 1, next(rows)
@@ -186,15 +192,15 @@ def _numbered(rows: Any, draft: Draft) -> Iterator[tuple[int, list[str]]]:
         except csv.Error as error:
             draft.leave_out(
                 MalformedHistory(
-                    f"no row of a table ({error})",
+                    f"invalid table row ({error})",
                     line=rows.line_num,
-                    hint="A quotation mark may be missing, or stand in a cell that is not between quotation marks",
+                    hint="A quotation mark may be missing, or may appear inside an unquoted cell",
                 )
             )
 
 
 def _text(source: Source) -> Iterator[str]:
-    """The lines as text, with their ends where a cell may go on in the next."""
+    """Yield the decoded lines, with their newlines if a quoted cell may span lines."""
     for first, lines in source.batches():
         text = decode_lines(lines, first).split("\n")
         yield from (f"{line}\n" for line in text) if any('"' in line for line in text) else text
@@ -205,29 +211,29 @@ def _first_lines(head: bytes) -> Sequence[str]:
     return lines[:-1] if len(head) >= HEAD_BYTES and len(lines) > 1 else lines
 
 
-def _cells(line: str, mark: str) -> list[str]:
-    return next(csv.reader([line], delimiter=mark), [])
+def _cells(line: str, delimiter: str) -> list[str]:
+    return next(csv.reader([line], delimiter=delimiter), [])
 
 
-def _names_in(head: bytes, asked: Mapping[str, str]) -> tuple[str, Headings] | None:
-    """The mark between cells, and the first row that names all columns that are needed."""
+def _names_in(head: bytes, requested: Mapping[str, str]) -> tuple[str, Headings] | None:
+    """Return the delimiter and the headings of the first row that names all required columns, or None."""
     for line in _first_lines(head)[:_ABOVE_MAX]:
-        for mark in _MARKS:
-            if line.count(mark) > 1:
-                headings = _headings(_cells(line, mark), asked)
+        for delimiter in _MARKS:
+            if line.count(delimiter) > 1:
+                headings = _headings(_cells(line, delimiter), requested)
                 if headings is not None and headings.missing is None:
-                    return mark, headings
+                    return delimiter, headings
     return None
 
 
-def _headings(names: Sequence[str], asked: Mapping[str, str]) -> Headings | None:
+def _headings(names: Sequence[str], requested: Mapping[str, str]) -> Headings | None:
     try:
-        return Headings(names, asked)
+        return Headings(names, requested)
     except MalformedHistory:
         return None
 
 
 def _widest(head: bytes) -> tuple[str, list[str]]:
-    """The mark that gives one of the first rows the most cells, and the first row that has so many."""
-    found = [(mark, _cells(line, mark)) for line in _first_lines(head)[:_ABOVE_MAX] for mark in _MARKS]
+    """Return the delimiter that gives an early row the most cells, and the first row with that many."""
+    found = [(delimiter, _cells(line, delimiter)) for line in _first_lines(head)[:_ABOVE_MAX] for delimiter in _MARKS]
     return max(found, key=lambda each: sum(not cell.isspace() and cell != "" for cell in each[1]), default=(",", []))

@@ -1,4 +1,4 @@
-"""How the times of a table are to be understood, as all of its parts together tell."""
+"""Inference of the timestamp format of a table's time columns, from all of its batches."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from .dates import First
 from .headings import Headings
 
 Parts: TypeAlias = Callable[[], Iterable[Mapping[str, Sequence[Any]]]]
-"""Gives the columns by meaning, part by part, as often as it is called."""
+"""Returns a new iterator over the table's batches, as columns by role, on each call."""
 
 _SAMPLE_MIN: Final = 10_000
-"""So many times of a column tell its unit."""
+"""The minimum sample size for inferring a column's unit."""
 
 
 class TableClocks:
-    """The clocks by which the columns were told: one for each unit that their names say, or for all.
+    """The timestamp parsers of a table: one for each unit in the column names, or one for all columns.
 
     Attributes:
-        by_meaning: the clock of each column.
-        notes: how they are understood, for people.
-        are_absolute: whether times are told since 1970; those of a history are told since it began.
+        by_meaning: The parser for each time role.
+        notes: Descriptions of the inferred formats, for the user.
+        are_absolute: Whether the timestamps are Unix times. A history's times are relative to its start.
     """
 
     def __init__(
@@ -33,22 +33,24 @@ class TableClocks:
         parts: Parts,
         dates: First | None,
     ) -> None:
-        told = [meaning for meaning in meanings if meaning in headings.places]
-        usual = next((headings.units[meaning] for meaning in told if meaning in headings.units), None)
-        units = {meaning: headings.units.get(meaning, usual) for meaning in told}
-        samples = {meaning: _Sample() for meaning in told}
+        present = [meaning for meaning in meanings if meaning in headings.places]
+        default_unit = next((headings.units[meaning] for meaning in present if meaning in headings.units), None)
+        units = {meaning: headings.units.get(meaning, default_unit) for meaning in present}
+        samples = {meaning: _Sample() for meaning in present}
         for part in parts():
             for meaning, sample in samples.items():
                 sample.take(part[meaning])
         clocks: dict[str | None, TableClock] = {}
         self.notes: list[str] = []
         for unit in dict.fromkeys(units.values()):
-            alike = [meaning for meaning in told if units[meaning] == unit]
-            cells = [cell for meaning in alike for cell in samples[meaning].cells]
-            clocks[unit] = TableClock(cells, unit, dates, _all(parts, alike))
+            same_unit = [meaning for meaning in present if units[meaning] == unit]
+            cells = [cell for meaning in same_unit for cell in samples[meaning].cells]
+            clocks[unit] = TableClock(cells, unit, dates, _all(parts, same_unit))
             self.notes += [clocks[unit].note] if cells else []
         self.by_meaning = {meaning: clocks[unit] for meaning, unit in units.items()}
-        is_exact = told == ["time"] and usual == "ns"  # as in other files of events
+        is_exact = (
+            present == ["time"] and default_unit == "ns"
+        )  # keep such times unchanged, as the other event formats do
         self.are_absolute = any(clock.is_absolute for clock in clocks.values()) and not is_exact
 
 
@@ -57,17 +59,16 @@ def _all(parts: Parts, meanings: Sequence[str]) -> Iterator[Any]:
 
 
 class _Sample:
-    """Some times of a column that is read part by part, evenly spaced; all where they are few."""
+    """An evenly spaced sample of a column that is read in batches. A short column is sampled completely."""
 
     def __init__(self) -> None:
         self.cells: list[Any] = []
         self._size, self._step = 0, 1
 
     def take(self, cells: Sequence[Any]) -> None:
-        """Look at the next part."""
-        told = [cell for cell in cells if not is_empty(cell)]
-        self.cells += told[-self._size % self._step :: self._step]
-        self._size += len(told)
+        times = [cell for cell in cells if not is_empty(cell)]
+        self.cells += times[-self._size % self._step :: self._step]
+        self._size += len(times)
         while len(self.cells) > 2 * _SAMPLE_MIN:
             del self.cells[1::2]
             self._step *= 2

@@ -1,4 +1,4 @@
-"""Histories as a table: a row to each event, with the columns that `table` reads."""
+"""Writing a history as CSV, with one row per event."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from .jsonl import encode_header
 from .spelling import Spell, spelt
 
 HEADER: Final = '{"upheld":'
-"""How the cell begins that tells the header."""
+"""The prefix of the cell that holds the history's header."""
 _NAMES: Final = b"process,type,f,key,value,time_ns,session,node,error\n"
 
 
 def write(history: Paged) -> Iterator[bytes]:
-    """The names of the columns and the rows; what the header says, if anything, stands in a cell above them.
+    """Yield the column names and the rows. A non-empty header is written in a cell above them.
 
-    Extra fields are left out: a table of events has no column for them.
+    Extra fields are omitted, because the table has no column for them.
     """
     if history.header != EMPTY_HEADER:
         yield f"{_quoted(encode_header(history.header).decode().rstrip())}\n".encode()
@@ -48,5 +48,5 @@ def _rows(columns: Columns) -> Iterator[bytes]:
 
 
 def _quoted(cell: str) -> str:
-    """A cell as it stands between commas."""
+    """Quote a CSV cell if necessary."""
     return '"{}"'.format(cell.replace('"', '""')) if any(mark in cell for mark in '",\r\n') else cell
