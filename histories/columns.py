@@ -94,7 +94,7 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
         return np.array([action in actions for action in self.actions], dtype=np.bool_)[self.action]
 
 
-_ITSELF: Final = PLAIN | {Missing}
+_SELF_KEYED: Final = PLAIN | {Missing}
 
 
 class Table:
@@ -112,7 +112,7 @@ class Table:
 
     def code(self, value: Any) -> int:
         """Return the code of `value`, assigning one if it is new."""
-        key = value if type(value) in _ITSELF else identity(value)
+        key = value if type(value) in _SELF_KEYED else identity(value)
         code = self._codes.get(key)
         return self._new(key, value) if code is None else code
 
@@ -121,7 +121,7 @@ class Table:
         types = {*map(type, values)}
         if types <= {type(self._absent)}:
             return np.full(len(values), ABSENT, dtype=np.int32)
-        keys = values if types <= _ITSELF else [identity(value) for value in values]
+        keys = values if types <= _SELF_KEYED else [identity(value) for value in values]
         try:
             return self._known(keys)
         except KeyError:  # some are new
@@ -144,7 +144,7 @@ class Table:
         return np.fromiter(map(self._codes.__getitem__, keys), dtype=np.int32, count=len(keys))
 
 
-class Words(Table):
+class StringTable(Table):
     """An interning table for strings that ignores Unicode normalization (macOS writes accents as separate characters)."""
 
     __slots__ = ()
@@ -186,7 +186,7 @@ def numbered(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]
     return distinct + least, rank[place]
 
 
-def order_of(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
+def sort_order(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
     """Return the permutation that sorts `indices`, or None if they are already sorted or contain a duplicate."""
     if np.all(indices[1:] > indices[:-1]):
         return None
@@ -194,7 +194,7 @@ def order_of(indices: npt.NDArray[np.int64]) -> npt.NDArray[np.int64] | None:
     return None if np.any(np.diff(indices[order]) == 0) else order
 
 
-def reordered(columns: Columns, order: npt.NDArray[np.int64]) -> Columns:
+def reorder(columns: Columns, order: npt.NDArray[np.int64]) -> Columns:
     """Return the events permuted by `order` and renumbered from 0."""
     place = np.empty(len(order), dtype=np.int64)
     place[order] = np.arange(len(order))

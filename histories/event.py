@@ -37,17 +37,17 @@ NOTHING: Final = Map()
 
 PHASES: Final = "phases"
 """The process name under which the simulator records the phases of a run (heal, rest, end)."""
-OTHERS: Final = frozenset({"nemesis", PHASES, "retries"})
+NON_CLIENTS: Final = frozenset({"nemesis", PHASES, "retries"})
 """Process names that are never clients: the nemesis and the simulator's own annotations."""
 OPERATOR: Final = "operator"
 MEMBERSHIP: Final = frozenset({"join", "leave"})
 """The membership changes requested by the operator of a simulated cluster. They are not client operations."""
-RESERVED: Final = OTHERS | {OPERATOR}
+RESERVED: Final = NON_CLIENTS | {OPERATOR}
 
 
 def may_be_client(process: Process, action: str) -> bool:
     """Return whether `process` can be a client, given that it performs `action`."""
-    return process not in OTHERS and not (process == OPERATOR and action in MEMBERSHIP)
+    return process not in NON_CLIENTS and not (process == OPERATOR and action in MEMBERSHIP)
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):

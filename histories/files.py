@@ -12,8 +12,8 @@ from .errors import MalformedHistory
 from .event import MISSING, Missing
 from .formats import trace as trace_codec
 from .formats.codec import FailedCas
-from .formats.dates import First
-from .formats.registry import WRITERS, named
+from .formats.parsing.dates import DateOrder
+from .formats.registry import WRITERS, find_format
 from .history import History, NilRead, Order
 from .reading import DEFAULT_OPTIONS, ReadingOptions
 from .sinks import write_pieces
@@ -34,7 +34,7 @@ def read_history(
     order: Order | None = None,
     clock_error_ns: int | None = None,
     encoding: str | None = None,
-    dates: First | None = None,
+    dates: DateOrder | None = None,
     limits: Limits = DEFAULT_LIMITS,
 ) -> History:
     """Read a history from a file, from standard input (`-`), or from a data frame (see `History.from_table`).
@@ -102,7 +102,7 @@ def convert_history(
         UsageError: A file cannot be read or written, or the format is unknown.
         MalformedHistory: The input is not a valid history. Nothing is written in that case.
     """
-    writer = named(format, WRITERS)
+    writer = find_format(format, WRITERS)
     with options.pages(path) as history:
         write_pieces(writer.write(history), target)
         return Conversion(len(history), history.remarks)
@@ -116,7 +116,7 @@ def write_history(history: History, path: Path | str, *, format: str = "jsonl") 
     Raises:
         UsageError: The file cannot be written, or `format` is not a writable format.
     """
-    write_pieces(named(format, WRITERS).write(history), path)
+    write_pieces(find_format(format, WRITERS).write(history), path)
 
 
 def read_trace(path: Path | str, *, limits: Limits = DEFAULT_LIMITS) -> Trace:

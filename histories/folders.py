@@ -10,8 +10,8 @@ from typing import Any, Final
 import msgspec
 
 from .errors import MalformedHistory, UsageError
-from .formats.edn import EdnReader
-from .formats.fields import decode
+from .formats.line_based.fields import decode
+from .formats.parsing.edn import EdnReader
 from .formats.registry import is_history
 from .sources import DEFAULT_LIMITS, Limits, open_source
 from .values import Map, to_json
@@ -19,9 +19,9 @@ from .values import Map, to_json
 # --- Jepsen's `store/<test>/<time>/`, which holds one history in several formats, and the test's results
 
 RESULTS: Final = "results.edn"
-_HISTORIES: Final = ("history.edn", "history.json", "history.txt")
+_HISTORY_FILES: Final = ("history.edn", "history.json", "history.txt")
 """The files that hold the history, in order of preference."""
-_MARKS: Final = frozenset({RESULTS, "jepsen.log", "test.jepsen", "test.fressian"})
+_STORE_MARKERS: Final = frozenset({RESULTS, "jepsen.log", "test.jepsen", "test.fressian"})
 _WORKLOAD: Final = "workload"
 
 
@@ -41,7 +41,7 @@ class JepsenResult(msgspec.Struct, frozen=True):
 
 def stored_history(names: Collection[str]) -> str | None:
     """Return the history file among the `names` of a Jepsen store directory, or None for any other directory."""
-    return None if _MARKS.isdisjoint(names) else next((name for name in _HISTORIES if name in names), None)
+    return None if _STORE_MARKERS.isdisjoint(names) else next((name for name in _HISTORY_FILES if name in names), None)
 
 
 def jepsen_result(history: Path | str, limits: Limits = DEFAULT_LIMITS) -> JepsenResult | None:

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Any, Final, overload
 import numpy as np
 import numpy.typing as npt
 
-from . import views
-from .builder import ColumnsBuilder
+from . import export
+from .columnar.builder import ColumnsBuilder
+from .columnar.pages import Page
 from .columns import ABSENT, CODES, KINDS, NO_TIME, Columns
 from .event import Event, Missing, Operation, Process
 from .header import EMPTY_HEADER, Header, NilRead, Order
-from .pages import Page
 from .pairing import (
     Pairing,
     nil_reads,
@@ -42,7 +42,7 @@ __all__ = (
     "Order",
 )
 
-BACKWARDS: Final = (
+BACKWARD_TIMES_NOTE: Final = (
     "timestamps go backward, but the line order is used as real-time order. If this file joins the logs of several "
     "clients, pass --order time"
 )
@@ -93,9 +93,9 @@ class History(Sequence[Event]):
             UsageError: `table` is not a table.
             MalformedHistory: A column is missing or a cell is invalid. The message gives the row as a line number.
         """
-        from .frames import draft_of  # noqa: PLC0415  # the readers are slow to import
+        from .formats.tables.frames import read_frame  # noqa: PLC0415  # the readers are slow to import
 
-        draft = draft_of(table, columns or {}, header=header)
+        draft = read_frame(table, columns or {}, header=header)
         return cls.of_draft(draft, draft.header)
 
     @classmethod
@@ -105,7 +105,7 @@ class History(Sequence[Event]):
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        history = cls(draft.told(), header=header, notes=draft.notes, path=path, lines=draft.lines)
+        history = cls(draft.finish(), header=header, notes=draft.notes, path=path, lines=draft.lines)
         history.pairing  # noqa: B018  # raise pairing errors now, while the file is known
         return history
 
@@ -128,11 +128,11 @@ class History(Sequence[Event]):
         return (
             isinstance(other, History)
             and len(self) == len(other)
-            and all(_told(mine) == _told(theirs) for mine, theirs in zip(self, other, strict=True))
+            and all(_comparison_key(mine) == _comparison_key(theirs) for mine, theirs in zip(self, other, strict=True))
         )
 
     def __hash__(self) -> int:
-        return hash(tuple(_told(event) for event in self))
+        return hash(tuple(_comparison_key(event) for event in self))
 
     def pages(self) -> Iterator[Page]:
         """Yield all events as a single page, the form that format writers take."""
@@ -225,7 +225,7 @@ class History(Sequence[Event]):
     def remarks(self) -> tuple[str, ...]:
         """`notes`, followed by the remarks from pairing: events after an `info`, and timestamps that go backward."""
         backwards = self.header.order == "lines" and times_go_back(self.columns.time)
-        return (*self.notes, *self.pairing.remarks, *((BACKWARDS,) if backwards else ()))
+        return (*self.notes, *self.pairing.remarks, *((BACKWARD_TIMES_NOTE,) if backwards else ()))
 
     @property
     def _places(self) -> npt.NDArray[np.int64]:
@@ -292,7 +292,7 @@ class History(Sequence[Event]):
         Raises:
             UsageError: pandas is not installed.
         """
-        return views.to_pandas(self)
+        return export.to_pandas(self)
 
     def to_arrow(self) -> Any:
         """Return the events as an Arrow table. Keys, values and other JSON fields are stored as JSON text.
@@ -300,10 +300,10 @@ class History(Sequence[Event]):
         Raises:
             UsageError: pyarrow is not installed.
         """
-        return views.to_arrow(self)
+        return export.to_arrow(self)
 
     def _repr_html_(self) -> str:
-        return views.to_html(self)
+        return export.to_html(self)
 
 
 class _AsTimed(History):
@@ -351,7 +351,7 @@ def _indices(operations: Iterable[Operation]) -> npt.NDArray[np.int64]:
     return np.array([index for pair in ends for index in pair if index is not None], dtype=np.int64)
 
 
-def _told(event: Event) -> Any:
+def _comparison_key(event: Event) -> Any:
     """Return a key that compares events by all fields except `index`, with JSON equality."""
     value = "MISSING" if isinstance(event.value, Missing) else (identity(event.value),)
     return (

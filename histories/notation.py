@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from .errors import MalformedHistory
+from .event_notation import parse_event, render_event
 from .header import EMPTY_HEADER, Header
 from .history import History
-from .words import parse_event, render_event
 
 
 def parse(text: str, *, header: Header = EMPTY_HEADER) -> History:

@@ -8,7 +8,7 @@ import numpy.typing as npt
 
 from .columns import ABSENT, CODES, KINDS, NO_TIME, Columns
 from .event import MISSING, Kind, Operation
-from .turns import Rows, Turns, Where, is_ok_read
+from .turns import Matcher, Rows, Where, is_ok_read
 
 _INVOKE, _OK, _FAIL, _INFO = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.FAIL, Kind.INFO))
 
@@ -46,7 +46,7 @@ def pair(columns: Columns, *, places: Rows, where: Where) -> Pairing:
         MalformedHistory: A completion has no invocation, or differs from it in action or key; a process has two open
             operations; or an ok read has no value.
     """
-    matcher = Turns(where)
+    matcher = Matcher(where)
     invocation, completion = matcher.pair(columns)
     began = places[invocation]
     if np.any(began[1:] < began[:-1]):

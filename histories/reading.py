@@ -10,17 +10,17 @@ from typing import Any, BinaryIO, Final, TypeVar
 
 import msgspec
 
-from .encodings import must_be_known
+from .columnar.pages import Paged, PageFile
 from .errors import MalformedHistory
 from .event import MISSING, Missing
 from .formats.codec import Draft, FailedCas
-from .formats.dates import First
-from .formats.registry import CODECS, empty, is_history, named, recognise
-from .frames import add_frame
+from .formats.parsing.dates import DateOrder
+from .formats.registry import CODECS, empty_file_error, find_format, is_history, recognise
+from .formats.tables.frames import add_frame
 from .header import EMPTY_HEADER, Header, NilRead, Order
 from .history import History
-from .long_draft import LongDraft
-from .pages import Paged, PageFile
+from .io.encodings import validate_encoding
+from .loading.spilling import SpillingHistory
 from .sources import DEFAULT_LIMITS, Limits, Source, open_source
 from .values import Value
 
@@ -40,34 +40,36 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     order: Order | None = None
     clock_error_ns: int | None = None
     encoding: str | None = None
-    dates: First | None = None
+    dates: DateOrder | None = None
     limits: Limits = DEFAULT_LIMITS
 
     def read(self, path: Path | str | Any) -> History:
         """Read the history in a file or data frame; see `read_history`."""
-        return self._read_into(self._prepared(Draft(self.limits)), path, History.of_draft)
+        return self._read_into(self._configure(Draft(self.limits)), path, History.of_draft)
 
     def read_stream(self, stream: BinaryIO, name: str) -> History:
         """Read the history in an open binary file. `name` is used in error messages."""
         if self.encoding is not None:
-            must_be_known(self.encoding)
+            validate_encoding(self.encoding)
         source = Source(stream, name, self.limits, is_history, self.encoding)
-        return self._read_source(self._prepared(Draft(self.limits)), source, History.of_draft)
+        return self._read_source(self._configure(Draft(self.limits)), source, History.of_draft)
 
     @contextmanager
     def pages(self, path: Path | str | Any) -> Iterator[Paged]:
         """Open a history for streaming to a writer. It may be larger than memory."""
         with PageFile() as file:
-            yield self._read_into(self._prepared(LongDraft(file, self.limits)), path, LongDraft.finish_paged)
+            yield self._read_into(
+                self._configure(SpillingHistory(file, self.limits)), path, SpillingHistory.finish_paged
+            )
 
-    def _prepared(self, draft: D) -> D:
+    def _configure(self, draft: D) -> D:
         draft.lenient, draft.failed_cas, draft.columns = self.lenient, self.failed_cas, self.columns
-        draft.heeds_index, draft.dates = self.order != "lines", self.dates
+        draft.uses_index, draft.dates = self.order != "lines", self.dates
         return draft
 
     def _read_into(self, draft: D, path: Path | str | Any, finish: Callable[[D, Header, str | None], H]) -> H:
         if self.encoding is not None:
-            must_be_known(self.encoding)
+            validate_encoding(self.encoding)
         if not isinstance(path, str | os.PathLike):
             add_frame(path, draft)
             return finish(draft, self._header(draft), None)
@@ -78,13 +80,13 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     def _read_source(self, draft: D, source: Source, finish: Callable[[D, Header, str | None], H]) -> H:
         try:
-            codec = recognise(source, draft, CODECS if self.format is None else [named(self.format, CODECS)])
+            codec = recognise(source, draft, CODECS if self.format is None else [find_format(self.format, CODECS)])
             codec.read(source, draft)
-            if source.passed_over:
-                draft.notes.append(f"ignored {source.passed_over} log lines that are not events")
-            if source.taken_for:
+            if source.ignored_lines:
+                draft.notes.append(f"ignored {source.ignored_lines} log lines that are not events")
+            if source.guessed_encoding:
                 draft.notes.append(
-                    f"the file is not UTF-8 and was read as {source.taken_for}; pass --encoding to override"
+                    f"the file is not UTF-8 and was read as {source.guessed_encoding}; pass --encoding to override"
                 )
             return finish(draft, self._header(draft), source.path)
         except MalformedHistory as problem:
@@ -93,8 +95,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     def _header(self, draft: Draft) -> Header:
         """Return the file's header, overridden by these options."""
         if not len(draft) and draft.header == EMPTY_HEADER:
-            raise empty()
-        header = msgspec.structs.replace(draft.header, **self._said())
+            raise empty_file_error()
+        header = msgspec.structs.replace(draft.header, **self._overrides())
         if self.order == "time" and header.clock_error_ns is None:
             draft.notes.append(
                 "timestamps are assumed to come from one clock; if there were several, pass their maximum skew "
@@ -102,7 +104,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             )
         return header
 
-    def _said(self) -> dict[str, Any]:
+    def _overrides(self) -> dict[str, Any]:
         overrides: dict[str, Any] = {} if isinstance(self.initial, Missing) else {"initial": self.initial}
         overrides |= {"nil_read": self.nil_read} if self.nil_read != "absent" else {}
         overrides |= {"order": self.order} if self.order is not None else {}

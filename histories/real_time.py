@@ -26,13 +26,13 @@ class EventTimes(msgspec.Struct, frozen=True, kw_only=True):
     session: Rows
 
 
-def moments(columns: Columns) -> EventTimes:
+def event_times(columns: Columns) -> EventTimes:
     return EventTimes(
         index=columns.index,
         time=columns.time,
         kind=columns.kind,
         is_client=columns.is_client(),
-        session=sessions(columns),
+        session=session_numbers(columns),
     )
 
 
@@ -49,22 +49,24 @@ def real_time_places(columns: Columns, *, clock_error_ns: int, where: Where) -> 
     Raises:
         MalformedHistory: A client event has no time.
     """
-    must_have_times(columns, where)
-    return places_by_time(moments(columns), clock_error_ns)
+    require_times(columns, where)
+    return places_by_time(event_times(columns), clock_error_ns)
 
 
 def places_by_time(events: EventTimes, clock_error_ns: int) -> Rows:
     """Return each event's position in real-time order. All client events must have a time."""
     is_later = events.kind != _INVOKE
-    return _in_turn(events, ranks(events.index, is_later, widened(events.time, is_later, clock_error_ns)))
+    return _keep_sessions_sequential(
+        events, ranks(events.index, is_later, widen(events.time, is_later, clock_error_ns))
+    )
 
 
-def widened(times: Rows, is_later: npt.NDArray[np.bool_], clock_error_ns: int) -> Rows:
+def widen(times: Rows, is_later: npt.NDArray[np.bool_], clock_error_ns: int) -> Rows:
     """Return the earliest possible time of each invocation and the latest possible time of each other event."""
     return np.where(is_later, times + clock_error_ns, times - clock_error_ns)
 
 
-def must_have_times(columns: Columns, where: Where) -> None:
+def require_times(columns: Columns, where: Where) -> None:
     """Raise `MalformedHistory` if a client event has no time."""
     without = np.flatnonzero((columns.time == NO_TIME) & columns.is_client())
     if len(without):
@@ -83,7 +85,7 @@ def ranks(*keys: npt.NDArray[Any]) -> Rows:
     return places
 
 
-def _in_turn(events: EventTimes, places: Rows) -> Rows:
+def _keep_sessions_sequential(events: EventTimes, places: Rows) -> Rows:
     """Adjust `places` so that a session's completion precedes its next invocation if no other event forces otherwise.
 
     The order consists of rounds: a run of invocations followed by a run of completions. All operations in a round are
@@ -92,7 +94,7 @@ def _in_turn(events: EventTimes, places: Rows) -> Rows:
     ends = is_end(events.kind)
     in_order = ends[np.argsort(places)]
     round_of = np.cumsum(np.append(0, in_order[:-1] & ~in_order[1:])[: len(places)])[places]
-    end, begin = goes_on(events)
+    end, begin = session_successions(events)
     touches = (places[begin] < places[end]) & (round_of[begin] == round_of[end])
     end, begin = end[touches], begin[touches]
     if not len(end):
@@ -117,7 +119,7 @@ def is_end(kind: npt.NDArray[np.int8]) -> npt.NDArray[np.bool_]:
     return np.isin(kind, (_OK, _FAIL))
 
 
-def goes_on(events: EventTimes) -> tuple[Rows, Rows]:
+def session_successions(events: EventTimes) -> tuple[Rows, Rows]:
     """Return the rows of definite completions, and the rows of their sessions' next invocations."""
     rows = np.flatnonzero(events.is_client)
     by_session = rows[np.lexsort((events.time[rows], events.session[rows]))]
@@ -126,7 +128,7 @@ def goes_on(events: EventTimes) -> tuple[Rows, Rows]:
     return by_session[:-1][follows], by_session[1:][follows]
 
 
-def sessions(columns: Columns) -> Rows:
+def session_numbers(columns: Columns) -> Rows:
     """Return a session number for each row: that of the session named by its invocation, or else that of its process."""
     by_process = sorted_by(columns.process)
     named = columns.session[by_process]
@@ -140,5 +142,5 @@ def sessions(columns: Columns) -> Rows:
 
 def keeps_own_order(columns: Columns, places: Rows) -> bool:
     """Return whether `places` puts each definite completion before its session's next invocation."""
-    end, begin = goes_on(moments(columns))
+    end, begin = session_successions(event_times(columns))
     return bool(np.all(places[end] < places[begin]))

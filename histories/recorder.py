@@ -76,7 +76,7 @@ def record(
     Raises:
         UsageError: The file is not empty, or cannot be written.
     """
-    origin = _origin(path, clock) if join else monotonic_ns()
+    origin = _read_origin(path, clock) if join else monotonic_ns()
     recorder = Recorder(path, origin, fsync=fsync, definite=definite, clock=clock)
     if join:
         return recorder
@@ -89,7 +89,7 @@ def record(
     return recorder
 
 
-def _origin(path: Path | str, clock: Clock | None) -> int:
+def _read_origin(path: Path | str, clock: Clock | None) -> int:
     """Return the start time in the header of the recording at `path`."""
     with open_source(path) as source:
         first = next(iter(source), b"")
@@ -128,7 +128,7 @@ class Recorder:
             raise UsageError(f"{path}: cannot write the recording: {error.strerror or error}") from error
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return _reopened, (self.path, self._origin, self._fsync, self.definite, self._clock)
+        return _reopen, (self.path, self._origin, self._fsync, self.definite, self._clock)
 
     def __enter__(self) -> Self:
         return self
@@ -280,5 +280,5 @@ def _successor(process: Process, infos: int) -> Process:
     return f"{process} #{infos + 1}" if infos else process
 
 
-def _reopened(path: Path, origin: int, fsync: Fsync, definite: Any, clock: Clock | None) -> Recorder:
+def _reopen(path: Path, origin: int, fsync: Fsync, definite: Any, clock: Clock | None) -> Recorder:
     return Recorder(path, origin, fsync=fsync, definite=definite, clock=clock)

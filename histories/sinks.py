@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import Any, BinaryIO, Final
 
 from .errors import UsageError
+from .io.decompression import zstd_library
 from .standard_output import standard_output
-from .unpacking import zstd_library
 
 COMPRESSED: Final = (".gz", ".zst")
 """The supported compression suffixes."""
-_OTHERWISE_PACKED: Final = frozenset({".7z", ".br", ".bz2", ".lz4", ".rar", ".tar", ".tgz", ".txz", ".xz", ".zip"})
+_UNSUPPORTED_SUFFIXES: Final = frozenset({".7z", ".br", ".bz2", ".lz4", ".rar", ".tar", ".tgz", ".txz", ".xz", ".zip"})
 """Archive and compression suffixes that are rejected, because the file would not be in that format."""
 
 _GZIP_LEVEL: Final = 6
@@ -36,10 +36,10 @@ def write_pieces(pieces: Iterable[bytes], path: Path | str) -> None:
             out.buffer.writelines(pieces)
         return
     path = Path(path)
-    if path.suffix.lower() in _OTHERWISE_PACKED:
+    if path.suffix.lower() in _UNSUPPORTED_SUFFIXES:
         raise UsageError(f"{path}: cannot write {path.suffix} files; use {' or '.join(COMPRESSED)} for compression")
     try:
-        with _opened(path) as file, _packing(path, file) as packed:
+        with _open_output(path) as file, _compressor(path, file) as packed:
             packed.writelines(pieces)
     except BrokenPipeError:  # the pipe's reader exited; not an error, as for standard output
         return
@@ -48,7 +48,7 @@ def write_pieces(pieces: Iterable[bytes], path: Path | str) -> None:
 
 
 @contextmanager
-def _opened(path: Path) -> Iterator[BinaryIO]:
+def _open_output(path: Path) -> Iterator[BinaryIO]:
     """Open a device or pipe directly, or else a temporary file that is renamed to `path` on success."""
     if _is_written_in_place(path):
         with path.open("wb") as file:
@@ -71,7 +71,7 @@ def _is_written_in_place(path: Path) -> bool:
     return path.exists() and (not path.is_file() or path.parts[:2] == ("/", "dev"))
 
 
-def _packing(path: Path, file: BinaryIO) -> Any:
+def _compressor(path: Path, file: BinaryIO) -> Any:
     """Wrap `file` in a compressor if the suffix of `path` calls for one."""
     if path.suffix == ".gz":
         return gzip.GzipFile(filename="", mode="wb", fileobj=file, mtime=0, compresslevel=_GZIP_LEVEL)

@@ -13,9 +13,9 @@ from typing import BinaryIO, Final, TypeAlias
 import msgspec
 import numpy as np
 
-from .encodings import NAME_IT, as_utf8, from_code_page, recoded
 from .errors import MalformedHistory, UsageError
-from .unpacking import UNREADABLE, begun, buffered, stream_of, unpacked
+from .io.decompression import UNREADABLE, buffered, decompress, peek_head, stream_of
+from .io.encodings import ENCODING_HINT, as_utf8, from_code_page, transcode
 from .values import DEPTH_MAX
 
 STANDARD_INPUT: Final = "standard input"
@@ -76,33 +76,33 @@ class Source:
     ) -> None:
         self.path, self.limits = path, limits
         self.number, self.complete, self.is_enclosed = 0, True, False
-        self.passed_over, self._taken, self._errors = 0, 0, UNREADABLE
+        self.ignored_lines, self._taken, self._errors = 0, 0, UNREADABLE
         self._head, self._head_bytes = b"", 0
-        self.taken_for: str | None = None
+        self.guessed_encoding: str | None = None
 
         def is_wanted_member(member: io.BufferedReader, name: str) -> bool:
             return is_wanted is not None and is_wanted(Source(member, name, limits, encoding=encoding))
 
         try:
-            self._stream, self._errors = unpacked(buffered(stream), path, is_wanted_member)
+            self._stream, self._errors = decompress(buffered(stream), path, is_wanted_member)
             if encoding:
-                self._stream = recoded(self._stream, encoding)
+                self._stream = transcode(self._stream, encoding)
             while (head := self.head()) and (text := as_utf8(self._stream, head)):
                 self._stream, self._head_bytes = text, 0
             if self.head().startswith(_BYTE_ORDER_MARK):
                 self.skip(len(_BYTE_ORDER_MARK))
-            self._stream, self._head_bytes = from_code_page(self._stream, self._take_for), 0
+            self._stream, self._head_bytes = from_code_page(self._stream, self._set_guessed_encoding), 0
         except self._errors as error:
             raise self._unreadable(error) from error
 
-    def _take_for(self, encoding: str) -> None:
-        self.taken_for = encoding
+    def _set_guessed_encoding(self, encoding: str) -> None:
+        self.guessed_encoding = encoding
 
     def head(self, size: int = HEAD_BYTES) -> bytes:
         """Return up to `size` leading bytes without consuming them."""
         if self._head_bytes < size:
             try:
-                self._head, self._stream = begun(self._stream, size)
+                self._head, self._stream = peek_head(self._stream, size)
             except self._errors as error:
                 raise self._unreadable(error) from error
             self._head_bytes = size
@@ -120,7 +120,7 @@ class Source:
         def lines() -> Iterator[bytes]:
             while original := read(size):
                 rewritten = line(original)
-                self.passed_over += rewritten.isspace() and not original.isspace()
+                self.ignored_lines += rewritten.isspace() and not original.isspace()
                 yield rewritten
 
         self._stream, self._head_bytes = stream_of(lines()), 0
@@ -149,7 +149,7 @@ class Source:
                 text = b"".join(line + b"\n" for line in takewhile(lambda line: len(line) <= limit, lines_of(text)))
                 self.complete = True  # the part that is yielded ends in a newline
             if text:
-                self.number += _ends_in(text) + (not text.endswith(b"\n"))
+                self.number += _count_newlines(text) + (not text.endswith(b"\n"))
                 yield first, text
             if is_long:
                 raise self.limits.exceeded("line_bytes_max", "the line has more bytes", line=self.number + 1)
@@ -167,7 +167,7 @@ class Source:
             piece = rest + more
             cut = piece.rfind(b"\n") + 1 or piece.rfind(b"}") + 1
             rest, read = piece[cut:], self._stream.read
-            ends = _ends_in(piece)
+            ends = _count_newlines(piece)
             if cut:
                 yield piece[:cut]
             self.number += ends
@@ -200,7 +200,9 @@ class Source:
         if isinstance(error, OSError) and error.errno is not None:
             return UsageError(f"{self.path}: cannot be read: {error.strerror}")
         if isinstance(error, UnicodeDecodeError):
-            return MalformedHistory(f"invalid {error.encoding.upper()}: {error.reason}", path=self.path, hint=NAME_IT)
+            return MalformedHistory(
+                f"invalid {error.encoding.upper()}: {error.reason}", path=self.path, hint=ENCODING_HINT
+            )
         return MalformedHistory(
             f"the compressed data is corrupt or truncated ({error})",
             path=self.path,
@@ -208,7 +210,7 @@ class Source:
         )
 
 
-def _ends_in(text: bytes) -> int:
+def _count_newlines(text: bytes) -> int:
     return int(np.count_nonzero(np.frombuffer(text, dtype=np.uint8) == ord("\n")))  # faster than `bytes.count`
 
 

@@ -45,8 +45,8 @@ class Spool:
             raise MalformedHistory(f"a {codec.NAME} line cannot be parsed without the preceding lines")
         codec.read(source, draft)
         if draft.pairs is None:  # a few lines can look like key-value pairs by accident
-            draft.pairs = self._has_keys and all((columns.key == ABSENT).all() for columns in draft.so_far())
-        return History(draft.told())
+            draft.pairs = self._has_keys and all((columns.key == ABSENT).all() for columns in draft.batches_so_far())
+        return History(draft.finish())
 
     def whole(self) -> History:
         """Parse all lines written so far.

@@ -30,7 +30,7 @@ Where: TypeAlias = Callable[[int], dict[str, Any]]
 """Returns the location of the event with a given index, as keyword arguments for `MalformedHistory`."""
 
 
-class Turns:
+class Matcher:
     """Pairs each process's events in line order. The history may be passed page by page.
 
     Attributes:
@@ -41,16 +41,16 @@ class Turns:
     def __init__(self, where: Where) -> None:
         self.late, self._reused = Counter[Process](), Counter[Process]()
         self.where = where
-        self._given_up: set[Process] = set()
+        self._ended_by_info: set[Process] = set()
 
     @property
     def remarks(self) -> tuple[str, ...]:
         """Remarks about processes that have events after an `info`."""
         late = [
-            _counted(process, "completes an operation after its info; it stays pending", self.late)
+            _remark(process, "completes an operation after its info; it stays pending", self.late)
             for process in self.late
         ]
-        return (*late, *(_counted(process, "is reused after its info", self._reused) for process in self._reused))
+        return (*late, *(_remark(process, "is reused after its info", self._reused) for process in self._reused))
 
     def pair(self, columns: Columns) -> tuple[Rows, Rows]:
         """Return the rows of the invocations, and the row of each one's completion or -1.
@@ -60,7 +60,7 @@ class Turns:
                 open operations; or an ok read has no value.
         """
         found = self.take(columns)
-        must_match(columns, *found, self.where)
+        validate_completions(columns, *found, self.where)
         return found
 
     def take(self, columns: Columns, before: int = 0) -> tuple[Rows, Rows]:
@@ -74,17 +74,19 @@ class Turns:
             MalformedHistory: A completion has no invocation, or a process has two open operations.
         """
         process, kind = columns.process.astype(np.int32, copy=False), columns.kind.astype(np.int8, copy=False)
-        found = pair_in_turn(process, kind, columns.clients) if self._given_up.isdisjoint(columns.processes) else None
+        found = (
+            pair_in_turn(process, kind, columns.clients) if self._ended_by_info.isdisjoint(columns.processes) else None
+        )
         if found is None:
             return self._one_by_one(columns, np.flatnonzero(columns.is_client()), before)
         infos = process[kind == _INFO]
-        self._given_up.update(map(columns.processes.__getitem__, infos[columns.clients[infos]].tolist()))
+        self._ended_by_info.update(map(columns.processes.__getitem__, infos[columns.clients[infos]].tolist()))
         return found[0], found[1]
 
     def _one_by_one(self, columns: Columns, rows: Rows, before: int) -> tuple[Rows, Rows]:
         begins, ends = array("q"), array("q")
         open_at = [ABSENT] * len(columns.processes)
-        ended_by_info = [process in self._given_up for process in columns.processes]
+        ended_by_info = [process in self._ended_by_info for process in columns.processes]
         events = zip(rows.tolist(), columns.process[rows].tolist(), columns.kind[rows].tolist(), strict=True)
         for row, process, kind in events:
             at = open_at[process]
@@ -103,17 +105,19 @@ class Turns:
             elif ended_by_info[process]:
                 self.late[columns.processes[process]] += 1
             else:
-                raise _unasked(columns, row, self.where)
-        self._given_up.update(name for name, gave_up in zip(columns.processes, ended_by_info, strict=True) if gave_up)
+                raise _no_invocation(columns, row, self.where)
+        self._ended_by_info.update(
+            name for name, gave_up in zip(columns.processes, ended_by_info, strict=True) if gave_up
+        )
         return np.array(begins, dtype=np.int64), np.array(ends, dtype=np.int64)
 
 
-def _counted(process: Process, what: str, times: Counter[Process]) -> str:
+def _remark(process: Process, what: str, times: Counter[Process]) -> str:
     suffix = f" ({times[process]} times)" if times[process] > 1 else ""
     return f"process {process} {what}{suffix}"
 
 
-def must_match(columns: Columns, invocation: Rows, completion: Rows, where: Where) -> None:
+def validate_completions(columns: Columns, invocation: Rows, completion: Rows, where: Where) -> None:
     """Check that each completion has its invocation's action and key (or no key), and that each ok read has a value."""
     begins, is_open = invocation, completion == ABSENT
     ends = np.where(is_open, begins, completion) if is_open.any() else completion  # an invocation matches itself
@@ -166,7 +170,7 @@ def _two_open(columns: Columns, begin: int, again: int, where: Where) -> Malform
     )
 
 
-def _unasked(columns: Columns, row: int, where: Where) -> MalformedHistory:
+def _no_invocation(columns: Columns, row: int, where: Where) -> MalformedHistory:
     event = columns.event(row)
     return MalformedHistory(
         f"process {event.process} completed {event.action} without an invocation",

@@ -67,10 +67,10 @@ def freeze(value: Any, *, depth_max: int = DEPTH_MAX) -> Value:
         case float() if isfinite(value):
             return float(value)
         case list() | tuple():
-            must_nest(depth_max)
+            check_depth(depth_max)
             return tuple([freeze(item, depth_max=depth_max - 1) for item in value])
         case Mapping():
-            must_nest(depth_max)
+            check_depth(depth_max)
             return Map({str(key): freeze(item, depth_max=depth_max - 1) for key, item in value.items()})
         case int():
             return int(value)
@@ -90,7 +90,7 @@ def is_text(value: str) -> bool:
     return True
 
 
-def must_nest(depth_max: int) -> None:
+def check_depth(depth_max: int) -> None:
     """Raise `MalformedHistory` if the remaining depth `depth_max` allows no further nesting."""
     if depth_max <= 0:
         raise MalformedHistory(

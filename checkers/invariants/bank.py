@@ -11,7 +11,7 @@ from ...histories.history import History
 from ...histories.values import Map, to_json
 from ...specs.objects.bank import account_name
 from ..verdict import Anomaly
-from .invariant import Beside, Invariant, ScanResult, answered, integer, malformed, result_of
+from .invariant import Invariant, RelatedOperations, ScanResult, completed, malformed, require_integer, result_of
 
 TRANSFERS_MAX: Final = 6
 """The maximum number of transfers listed in an explanation. The latest ones are shown."""
@@ -50,7 +50,7 @@ class Bank(Invariant):
     """The rules depend only on the values read, not on their order."""
 
     def scan(self, history: History) -> ScanResult:
-        reads = [(each, _balances(each, history)) for each in answered(history, self.read)]
+        reads = [(each, _balances(each, history)) for each in completed(history, self.read)]
         declared = self._declared(history)
         accounts = set(declared) if declared is not None else self._seen(history, reads)
         first: Operation | None = None
@@ -76,14 +76,16 @@ class Bank(Invariant):
                 expected, first = total, operation
             elif total != expected and not self.may_vary:
                 moves = self._transfers(history, last_correct, operation)
-                return ScanResult(anomaly=self._wrong(operation, total, expected, first, moves), checked=full_reads)
+                return ScanResult(
+                    anomaly=self._wrong_total(operation, total, expected, first, moves), checked=full_reads
+                )
             last_correct = operation
         evidence = {"reads": len(reads), "reads_of_all": full_reads, "total": expected}
         notes = ("the expected total is taken from the first read",) if first is not None else ()
         return ScanResult(checked=full_reads - (first is not None), evidence=evidence, notes=notes)
 
-    def _wrong(
-        self, operation: Operation, total: int, expected: int, first: Operation | None, moves: Beside | None
+    def _wrong_total(
+        self, operation: Operation, total: int, expected: int, first: Operation | None, moves: RelatedOperations | None
     ) -> Anomaly:
         if first is None:
             headline = f"This read adds up to {total}, but the total must be {expected}:"
@@ -91,7 +93,7 @@ class Bank(Invariant):
         headline = f"The first of these reads adds up to {expected}, but the second to {total}:"
         return self.violation("wrong-total", headline, first, operation, beside=moves)
 
-    def _transfers(self, history: History, last_correct: Operation | None, read: Operation) -> Beside | None:
+    def _transfers(self, history: History, last_correct: Operation | None, read: Operation) -> RelatedOperations | None:
         """Return the transfers since the last correct read, or None if there are none or real-time order is unknown."""
         if not history.header.has_real_time:
             return None
@@ -107,7 +109,7 @@ class Bank(Invariant):
             return None
         headline = "Transfers since the last correct total:" if last_correct else "Earlier transfers:"
         more = f"and {len(moves) - TRANSFERS_MAX} more" if len(moves) > TRANSFERS_MAX else ""
-        return Beside(headline, moves[-TRANSFERS_MAX:], more)
+        return RelatedOperations(headline, moves[-TRANSFERS_MAX:], more)
 
     def _declared(self, history: History) -> Sequence[str] | None:
         initial = history.header.initial
@@ -132,4 +134,6 @@ def _balances(operation: Operation, history: History) -> dict[str, int]:
     if not isinstance(result, Map):
         hint = 'A bank read returns balances by account, such as {"0":10,"1":5}'
         raise malformed(operation, history, "did not return balances", hint=hint)
-    return {account: integer(balance, operation, history, "each balance") for account, balance in result.items()}
+    return {
+        account: require_integer(balance, operation, history, "each balance") for account, balance in result.items()
+    }

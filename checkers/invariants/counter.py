@@ -11,7 +11,7 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, integer, moments, place_of, result_of
+from .invariant import Invariant, ScanResult, endpoints, key_suffix, require_integer, result_of
 
 # --- sets of integers stored as ranges, used for subset sums
 
@@ -45,7 +45,7 @@ class Ranges:
     def or_plus(self, number: int) -> Ranges:
         """Return the union of this set and this set shifted by `number`."""
         moved = ((least + number, greatest + number) for least, greatest in self.parts)
-        parts = _joined(merge(self.parts, moved))
+        parts = _merge_ranges(merge(self.parts, moved))
         if len(parts) > RANGES_MAX:
             return Ranges(((parts[0][0], parts[-1][1]),), is_exact=False)
         return Ranges(tuple(parts), self.is_exact)
@@ -55,7 +55,7 @@ class Ranges:
         return Ranges(tuple((least + number, greatest + number) for least, greatest in self.parts), self.is_exact)
 
 
-def _joined(parts: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
+def _merge_ranges(parts: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
     """Merge the sorted ranges that overlap or touch."""
     joined: list[tuple[int, int]] = []
     for least, greatest in parts:
@@ -121,11 +121,11 @@ class Counter(Invariant):
 
     def _readings(self, operations: Sequence[Operation], history: History) -> Iterator[_Reading]:
         """Yield each read at its completion, with the additions that it must and may count."""
-        certain = _start(history)
+        certain = _initial_value(history)
         pending = Ranges(((0, 0),))
         in_flight: dict[int, int] = {}
         reading: dict[int, _Reading] = {}
-        for begins, operation in moments(operations):
+        for begins, operation in endpoints(operations):
             number = operation.invocation
             if operation.action == self.read:
                 if begins:
@@ -146,13 +146,15 @@ class Counter(Invariant):
                     each.optional.append(delta)
 
     def _delta(self, operation: Operation, history: History) -> int:
-        amount = 1 if operation.argument is None else integer(operation.argument, operation, history, "its amount")
+        amount = (
+            1 if operation.argument is None else require_integer(operation.argument, operation, history, "its amount")
+        )
         return -amount if operation.action in self.subtracts else amount
 
     @staticmethod
     def _value(read: Operation, history: History) -> int:
         result = result_of(read, history, "counter value")
-        return _start(history) if result is None else integer(result, read, history, "the counter")
+        return _initial_value(history) if result is None else require_integer(result, read, history, "the counter")
 
     def _outside(
         self, reading: _Reading, value: int, sums: Ranges, operations: Sequence[Operation], history: History
@@ -160,15 +162,18 @@ class Counter(Invariant):
         read, least, greatest = reading.read, sums.least, sums.greatest
         begun = [each for each in operations if each.action != self.read and not read.precedes(each)]
         allowed = f"{least}" if least == greatest else f"{least} to {greatest}"
-        headline = f"A read{place_of(read)} returned {value}, but must return {allowed}:"
+        headline = f"A read{key_suffix(read)} returned {value}, but must return {allowed}:"
         if least < value < greatest:
             return self.violation(
-                "impossible-sum", f"A read{place_of(read)} returned {value}, which is not a possible sum:", *begun, read
+                "impossible-sum",
+                f"A read{key_suffix(read)} returned {value}, which is not a possible sum:",
+                *begun,
+                read,
             )
         sign = 1 if value < least else -1
-        needed = _enough(
+        needed = _fewest_exceeding(
             [(sign * self._delta(each, history), each) for each in begun if each.precedes(read)],
-            sign * (value - _start(history)),
+            sign * (value - _initial_value(history)),
         )
         return self.violation("too-low" if sign == 1 else "too-high", headline, *needed, read)
 
@@ -190,12 +195,12 @@ class _Reading:
         return sums
 
 
-def _start(history: History) -> int:
+def _initial_value(history: History) -> int:
     initial = history.header.initial
     return initial if type(initial) is int else 0
 
 
-def _enough(deltas: Sequence[tuple[int, Operation]], value: int) -> list[Operation]:
+def _fewest_exceeding(deltas: Sequence[tuple[int, Operation]], value: int) -> list[Operation]:
     """Return the fewest operations whose deltas sum to more than `value`, in invocation order."""
     total, chosen = 0, []
     for delta, operation in sorted(deltas, key=lambda pair: (-pair[0], pair[1].began)):

@@ -7,7 +7,7 @@ from typing import ClassVar
 
 from ...histories.history import History
 from ...histories.values import Map, same, to_json
-from .invariant import Invariant, ScanResult, answered, result_of
+from .invariant import Invariant, ScanResult, completed, result_of
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -27,7 +27,7 @@ class Echo(Invariant):
     """Each response depends only on its own request."""
 
     def scan(self, history: History) -> ScanResult:
-        echoes = answered(history, self.echo)
+        echoes = completed(history, self.echo)
         for checked, operation in enumerate(echoes, start=1):
             echoed = result_of(operation, history, "result")
             echoed = echoed["echo"] if isinstance(echoed, Map) and "echo" in echoed else echoed

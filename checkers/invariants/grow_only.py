@@ -14,7 +14,7 @@ from ...histories.values import Value, identity, to_json
 from ...specs.objects.grow_only_map import entry
 from ..grouping import by_key
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, named
+from .invariant import Invariant, ScanResult, not_failed
 
 
 class _Step(NamedTuple):
@@ -29,12 +29,12 @@ class _Step(NamedTuple):
 
     operation: Operation
     creates: tuple[str, Value] | None
-    asks: Value
+    queries: Value
     shows: dict[Hashable, Value]
 
     def shown(self, created: _Step) -> bool | None:
         """Return whether the result contains the entry of `created`, or None if the result says nothing about it."""
-        if self.creates or not created.creates or self.asks not in {None, created.creates[0]}:
+        if self.creates or not created.creates or self.queries not in {None, created.creates[0]}:
             return None
         return identity(created.creates) in self.shows
 
@@ -72,18 +72,18 @@ class GrowOnly(Invariant):
 
     def scan(self, history: History) -> ScanResult:
         checked = 0
-        for operations in by_key(named(history, ("create", "get", "list"))).values():
+        for operations in by_key(not_failed(history, ("create", "get", "list"))).values():
             steps = [_step(each) for each in operations if each.action == "create" or each.outcome is Kind.OK]
             created = {step.creates[0]: identity(step.creates) for step in steps if step.creates}
             if len(created) < sum(step.creates is not None for step in steps):
                 return ScanResult(undecided_reason="not applicable: two operations create entries with the same name")
             checked += len(steps) - len(created)
-            anomaly = self._strange(steps, set(created.values())) or self._circular(steps)
+            anomaly = self._find_unexpected(steps, set(created.values())) or self._find_cycle_anomaly(steps)
             if anomaly is not None:
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked)
 
-    def _strange(self, steps: Sequence[_Step], created: set[Hashable]) -> Anomaly | None:
+    def _find_unexpected(self, steps: Sequence[_Step], created: set[Hashable]) -> Anomaly | None:
         """Return an anomaly for a result with an entry that was never created."""
         for step in steps:
             unexpected = next((value for shown, value in step.shows.items() if shown not in created), None)
@@ -92,9 +92,9 @@ class GrowOnly(Invariant):
                 return self.violation("unexpected-element", headline, step.operation)
         return None
 
-    def _circular(self, steps: Sequence[_Step]) -> Anomaly | None:
+    def _find_cycle_anomaly(self, steps: Sequence[_Step]) -> Anomaly | None:
         """Return an anomaly for a cycle of ordering constraints."""
-        cycle = _circle(steps)
+        cycle = _find_cycle(steps)
         if not cycle:
             return None
         edges = [
@@ -105,7 +105,7 @@ class GrowOnly(Invariant):
         return self.violation("not-linearizable", "These operations have no valid order:", *operations, more=edges)
 
 
-def _circle(steps: Sequence[_Step]) -> Sequence[_Step]:
+def _find_cycle(steps: Sequence[_Step]) -> Sequence[_Step]:
     """Return a minimal cycle, or an empty sequence if there is none."""
     graph = {
         place: [other for other, earlier in enumerate(steps) if earlier is not later and earlier.comes_before(later)]
@@ -117,6 +117,6 @@ def _circle(steps: Sequence[_Step]) -> Sequence[_Step]:
         places = error.args[1][1:]
         first = places.index(min(places))
         found = [steps[place] for place in (*places[first:], *places[:first])]
-        smaller = (_circle([each for each in found if each is not left_out]) for left_out in found)
+        smaller = (_find_cycle([each for each in found if each is not left_out]) for left_out in found)
         return next(filter(None, smaller), found)
     return ()

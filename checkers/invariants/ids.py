@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from typing import Any, ClassVar, Final, Literal
 
 from ...histories.event import Operation
+from ...histories.event_notation import render_event
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from ...histories.words import render_event
 from ..grouping import by_key, by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, answered, quote, result_of, with_largest_before
+from .invariant import Invariant, ScanResult, completed, quote, result_of, with_largest_before
 
 FAULTS_MAX: Final = 6
 """The maximum number of faults listed in an explanation."""
@@ -41,12 +41,12 @@ class UniqueIds(Invariant):
         return self.order != "none"
 
     def scan(self, history: History) -> ScanResult:
-        issued = answered(history, self.generate)
+        issued = completed(history, self.generate)
         checked = 0
         for key_operations in by_key(issued).values():
             checked += len(key_operations) - 1
-            anomaly = self._twice(key_operations, history) or (
-                None if self.order == "none" else self._backwards(key_operations)
+            anomaly = self._find_duplicate(key_operations, history) or (
+                None if self.order == "none" else self._find_out_of_order(key_operations)
             )
             if isinstance(anomaly, str):
                 return ScanResult(undecided_reason=anomaly, checked=checked)
@@ -54,18 +54,18 @@ class UniqueIds(Invariant):
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked, evidence={"identifiers": len(issued)})
 
-    def _twice(self, issued: list[Operation], history: History) -> Anomaly | None:
+    def _find_duplicate(self, issued: list[Operation], history: History) -> Anomaly | None:
         first: dict[Any, Operation] = {}
         for operation in issued:
             known = first.setdefault(identity(result_of(operation, history, "identifier")), operation)
             if known is not operation:
                 headline = f"{to_json(operation.result)} was issued twice:"
                 return self.violation(
-                    "duplicate-id", headline, known, operation, more=_between(known, operation, history)
+                    "duplicate-id", headline, known, operation, more=_faults_between(known, operation, history)
                 )
         return None
 
-    def _backwards(self, issued: list[Operation]) -> Anomaly | str | None:
+    def _find_out_of_order(self, issued: list[Operation]) -> Anomaly | str | None:
         """Return an anomaly for the first out-of-order identifier, the reason why they are not comparable, or None."""
         kinds = {type(operation.result) for operation in issued}
         if len(kinds) > 1 or not kinds <= {int, str}:
@@ -79,7 +79,7 @@ class UniqueIds(Invariant):
         return None
 
 
-def _between(one: Operation, other: Operation, history: History) -> Iterator[str]:
+def _faults_between(one: Operation, other: Operation, history: History) -> Iterator[str]:
     """Yield lines that list the faults between the invocation of `one` and the completion of `other`."""
     first, last = one.invocation, other.completion or other.invocation
     faults = [event for event in history.nemesis() if first < event.index < last]

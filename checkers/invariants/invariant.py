@@ -21,7 +21,7 @@ from ...histories.values import Value, identity, to_json
 from ..minimal import minimal_history, with_the_world
 from ..verdict import Anomaly, Undecided, Verdict, conclude
 
-REDUCED_MAX: Final = 200
+SHRINK_OPERATIONS_MAX: Final = 200
 """An anomaly with more operations than this is not shrunk, because shrinking takes quadratic time.
 
 It also limits the source operations added to a counterexample, to keep it readable.
@@ -78,7 +78,9 @@ class Invariant(ABC):
         """Give each renamed member that the subclass defines or inherits from a mixin both of its names."""
         super().__init_subclass__(**kwargs)
         for old, new in _RENAMED_MEMBERS.items():
-            members = next((vars(base) for base in cls.__mro__ if old in vars(base) or new in vars(base)), {})
+            members: Mapping[str, Any] = next(
+                (vars(base) for base in cls.__mro__ if old in vars(base) or new in vars(base)), {}
+            )
             for name, alias in ((old, new), (new, old)):
                 if name in members and alias not in members:
                     setattr(cls, alias, members[name])
@@ -106,7 +108,7 @@ class Invariant(ABC):
             "evidence": {"judged": result.checked, **result.evidence},
             "notes": (*history.remarks, *result.notes),
         }
-        anomaly = None if result.anomaly is None else self._minimal(history, result.anomaly)
+        anomaly = None if result.anomaly is None else self._shrink(history, result.anomaly)
         vacuous = "" if result.checked else f"nothing was proven: the history has no {self.requires}"
         return conclude(anomaly, doubt=result.undecided_reason, vacuous=vacuous, **details)
 
@@ -123,7 +125,7 @@ class Invariant(ABC):
         found = self.scan(history).anomaly
         return found is not None and found.kind == kind
 
-    def _minimal(self, history: History, anomaly: Anomaly) -> Anomaly:
+    def _shrink(self, history: History, anomaly: Anomaly) -> Anomaly:
         """Return `anomaly` with a minimal subhistory that still has an anomaly of its kind."""
 
         def fails(smaller: History) -> bool:
@@ -137,11 +139,11 @@ class Invariant(ABC):
         excerpt = next(filter(fails, parts), None)
         if excerpt is None:
             return anomaly
-        if len(anomaly.operations) <= REDUCED_MAX:
+        if len(anomaly.operations) <= SHRINK_OPERATIONS_MAX:
             excerpt = minimal_history(excerpt, fails)
         sources = tuple(self.sources(history, excerpt.operations))
         with_context = history.only(
-            (*excerpt.operations, *anomaly.beside, *(sources if len(sources) <= REDUCED_MAX else ()))
+            (*excerpt.operations, *anomaly.beside, *(sources if len(sources) <= SHRINK_OPERATIONS_MAX else ()))
         )
         return replace(anomaly, history=with_context if fails(with_context) else excerpt)
 
@@ -153,7 +155,12 @@ class Invariant(ABC):
         return ()
 
     def violation(
-        self, kind: str, headline: str, *operations: Operation, beside: Beside | None = None, more: Iterable[str] = ()
+        self,
+        kind: str,
+        headline: str,
+        *operations: Operation,
+        beside: RelatedOperations | None = None,
+        more: Iterable[str] = (),
     ) -> Anomaly:
         """Return an anomaly whose explanation lists `operations`.
 
@@ -171,7 +178,7 @@ class Invariant(ABC):
         known = {operation.invocation for operation in operations}
         return Anomaly(
             kind,
-            (headline, *quoted, *(() if beside is None else beside.story()), *more, self.rule),
+            (headline, *quoted, *(() if beside is None else beside.lines()), *more, self.rule),
             operations=(*operations, *(each for each in others if each.invocation not in known)),
             beside=tuple(each for each in others if each.invocation not in known),
         )
@@ -180,7 +187,7 @@ class Invariant(ABC):
 
 
 @dataclass(frozen=True)
-class Beside:
+class RelatedOperations:
     """Operations that help to explain an anomaly but are not needed to prove it.
 
     Attributes:
@@ -193,7 +200,7 @@ class Beside:
     operations: Sequence[Operation]
     more: str = ""
 
-    def story(self) -> Iterator[str]:
+    def lines(self) -> Iterator[str]:
         """Yield the lines for an explanation."""
         yield self.headline
         yield from (f"  {quote(operation)}" for operation in self.operations)
@@ -207,23 +214,25 @@ def quote(operation: Operation) -> str:
     return f"event{'s' if until else ''} {operation.invocation}{until}, {operation}"
 
 
-def named(history: History, actions: Collection[str]) -> list[Operation]:
+def not_failed(history: History, actions: Collection[str]) -> list[Operation]:
     """Return the operations with one of `actions` that did not fail, and so may have taken effect."""
     return [each for each in history.operations if each.action in actions and each.outcome is not Kind.FAIL]
 
 
-def answered(history: History, *actions: str) -> list[Operation]:
+def completed(history: History, *actions: str) -> list[Operation]:
     """Return the operations with one of `actions` that completed with ok."""
     return [each for each in history.operations if each.action in actions and each.outcome is Kind.OK]
 
 
-def ended(operation: Operation) -> int:
+def completion_position(operation: Operation) -> int:
     """Return the real-time position of the completion of an operation that is not pending."""
     assert operation.ended is not None, "the operation completed"
     return operation.ended
 
 
-def refused(history: History, actions: Collection[str], read: Operation, value: Value) -> Beside | None:
+def failed_attempts(
+    history: History, actions: Collection[str], read: Operation, value: Value
+) -> RelatedOperations | None:
     """Return the failed operations that tried to write the `value` that `read` observed, or None."""
     failed = [
         each
@@ -233,10 +242,10 @@ def refused(history: History, actions: Collection[str], read: Operation, value: 
         and identity((each.key, None if isinstance(each.argument, Missing) else each.argument))
         == identity((read.key, value))
     ]
-    return Beside("These operations tried to add it, but failed:", failed[:QUOTED_MAX]) if failed else None
+    return RelatedOperations("These operations tried to add it, but failed:", failed[:QUOTED_MAX]) if failed else None
 
 
-def place_of(operation: Operation) -> str:
+def key_suffix(operation: Operation) -> str:
     """Return ` of "x"` for an operation on key x, or an empty string if it has no key."""
     return "" if operation.key is None else f" of {to_json(operation.key)}"
 
@@ -252,7 +261,7 @@ def result_of(operation: Operation, history: History, what: str) -> Value:
     return operation.result
 
 
-def integer(value: Value | Missing, operation: Operation, history: History, what: str) -> int:
+def require_integer(value: Value | Missing, operation: Operation, history: History, what: str) -> int:
     """Return `value`, which must be an integer.
 
     Raises:
@@ -269,7 +278,7 @@ def malformed(operation: Operation, history: History, why: str, *, hint: str = "
     return MalformedHistory(f"{operation} {why}", field="value", hint=hint, **history.where(at))
 
 
-def moments(operations: Sequence[Operation]) -> Iterator[tuple[bool, Operation]]:
+def endpoints(operations: Sequence[Operation]) -> Iterator[tuple[bool, Operation]]:
     """Yield (True, operation) for each invocation and (False, operation) for each completion, in real-time order.
 
     On a tie the invocation comes first, so the two operations are concurrent. O(n log n).
@@ -285,7 +294,7 @@ def with_largest_before(
 ) -> Iterator[tuple[Operation, Operation]]:
     """Yield (largest, operation) for each operation, where `largest` is the largest that precedes it. O(n log n)."""
     largest: Operation | None = None
-    for begins, operation in moments(operations):
+    for begins, operation in endpoints(operations):
         if not begins:
             largest = operation if largest is None or size(operation) > size(largest) else largest
         elif largest is not None:

@@ -73,20 +73,20 @@ class TopicLog:
     in_order: Sequence[int] = ()
     highest: Polled | None = None
 
-    def take(self, found: Produced | Polled) -> None:
+    def add(self, found: Produced | Polled) -> None:
         """Record an observation, if its offset is known."""
         if found.offset is not None:
             name = identity(found.value)
             self.at.setdefault(found.offset, {}).setdefault(name, found)
             self.offsets.setdefault(name, {}).setdefault(found.offset, found)
 
-    def settle(self) -> None:
+    def rank_offsets(self) -> None:
         """Rank the known offsets. An offset that was never observed holds nothing that a client could see."""
         self.in_order = sorted(self.at)
         self.rank = {offset: number for number, offset in enumerate(self.in_order)}
 
 
-class Breach(NamedTuple):
+class LogViolation(NamedTuple):
     """A log anomaly: its kind, the first line of its explanation, and the operations involved."""
 
     kind: str
@@ -114,7 +114,7 @@ def _transaction(operation: Operation, history: History) -> LogTransaction:
     if isinstance(responses, Missing):
         responses = requests
     if not isinstance(responses, tuple) or len(responses) != len(requests):
-        raise _no_steps(operation, history)
+        raise _malformed_step(operation, history)
     sent: list[Produced] = []
     polled: list[Polled] = []
     for request, response in zip(requests, responses, strict=True):
@@ -130,7 +130,7 @@ def _transaction(operation: Operation, history: History) -> LogTransaction:
                     for pair in _array(pairs, operation, history)
                 ]
             case _:
-                raise _no_steps(operation, history)
+                raise _malformed_step(operation, history)
     return LogTransaction(operation, sent, polled)
 
 
@@ -148,12 +148,12 @@ def _offset(value: Value, found: Value, operation: Operation, history: History) 
             return offset
         case (None, same_value) if same(value, same_value):
             return None
-    raise _no_steps(operation, history)
+    raise _malformed_step(operation, history)
 
 
 def _array(pairs: Value, operation: Operation, history: History) -> Sequence[Value]:
     if not isinstance(pairs, tuple):
-        raise _no_steps(operation, history)
+        raise _malformed_step(operation, history)
     return pairs
 
 
@@ -161,10 +161,10 @@ def _polled(key: str, pair: Value, operation: Operation, history: History) -> Po
     match pair:
         case (int() as offset, value) if type(offset) is int:
             return Polled(key, value, offset, operation)
-    raise _no_steps(operation, history)
+    raise _malformed_step(operation, history)
 
 
-def _no_steps(operation: Operation, history: History) -> MalformedHistory:
+def _malformed_step(operation: Operation, history: History) -> MalformedHistory:
     hint = '["send",key,value] must return ["send",key,[offset,value]], and ["poll"] must return ["poll",{key:[[offset,value],...]}]'
     return malformed(operation, history, "has a malformed send or poll result", hint=hint)
 
@@ -180,13 +180,13 @@ def logs_of(txns: Sequence[LogTransaction]) -> dict[str, TopicLog]:
                 log.aborted.setdefault(name, sent)
             else:
                 log.attempts.setdefault(name, []).append(sent)
-                log.take(sent)
+                log.add(sent)
         for polled in transaction.polled:
             log = logs.setdefault(polled.key, TopicLog(polled.key))
             log.polled.setdefault(identity(polled.value), polled)
             if log.highest is None or polled.offset > log.highest.offset:
                 log.highest = polled
-            log.take(polled)
+            log.add(polled)
     for log in logs.values():
-        log.settle()
+        log.rank_offsets()
     return logs

@@ -13,7 +13,7 @@ from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult
-from .log_records import Breach, LogTransaction, Polled, Produced, TopicLog, logs_of, transactions
+from .log_records import LogTransaction, LogViolation, Polled, Produced, TopicLog, logs_of, transactions
 
 KINDS: Final[Mapping[str, str]] = {
     "inconsistent-offsets": "one offset holds two values",
@@ -80,10 +80,10 @@ class Logs(Invariant):
         found: dict[str, Anomaly] = {}
         counts: Counter[str] = Counter()
         kinds = (
-            _of_offsets(logs),
-            _of_values(txns, logs),
-            _of_losses(txns, logs),
-            breaches_of_order(history, txns, logs),
+            _offset_violations(logs),
+            _value_violations(txns, logs),
+            _loss_violations(txns, logs),
+            order_violations(history, txns, logs),
         )
         for violations in kinds:
             for kind, headline, operations in violations:
@@ -94,24 +94,24 @@ class Logs(Invariant):
         return found, counts
 
 
-def _of_offsets(logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
+def _offset_violations(logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
     """Yield the offsets with two values, and the values with too many offsets."""
     for log in logs.values():
         for offset, values in log.at.items():
             if len(values) > 1:
                 one, other = list(values.values())[:2]
                 headline = f"Offset {offset} of {log.key} holds {to_json(one.value)} and {to_json(other.value)}:"
-                yield Breach("inconsistent-offsets", headline, (one.by, other.by))
+                yield LogViolation("inconsistent-offsets", headline, (one.by, other.by))
         for name, offsets in log.offsets.items():
             sent = log.attempts.get(name, ())
             if len(offsets) > max(1, len(sent)):
                 shown = list(offsets.values())
                 places = ", ".join(map(str, sorted(offsets)))
                 headline = f"{to_json(shown[0].value)} of {log.key} is at offsets {places}:"
-                yield Breach("duplicate", headline, [each.by for each in (*sent, *shown)])
+                yield LogViolation("duplicate", headline, [each.by for each in (*sent, *shown)])
 
 
-def _of_values(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
+def _value_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
     """Yield the polled values that were never sent, or not committed yet."""
     for log in logs.values():
         for name, polled in log.polled.items():
@@ -119,19 +119,19 @@ def _of_values(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> 
                 continue
             value, aborted = to_json(polled.value), log.aborted.get(name)
             if aborted is None:
-                yield Breach("thin-air-read", f"{value} was polled from {log.key}, but never sent:", (polled.by,))
+                yield LogViolation("thin-air-read", f"{value} was polled from {log.key}, but never sent:", (polled.by,))
             else:
                 headline = f"{value} was polled from {log.key}, but the operation that sent it failed:"
-                yield Breach("aborted-read", headline, (aborted.by, polled.by))
+                yield LogViolation("aborted-read", headline, (aborted.by, polled.by))
     for transaction in txns:
         own_sends = {(sent.key, identity(sent.value)) for sent in transaction.sent}
         for polled in transaction.polled if own_sends else ():
             if (polled.key, identity(polled.value)) in own_sends:
                 headline = f"{to_json(polled.value)} was polled from {polled.key} by the transaction that sent it:"
-                yield Breach("precommitted-read", headline, (polled.by,))
+                yield LogViolation("precommitted-read", headline, (polled.by,))
 
 
-def _of_losses(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
+def _loss_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
     """Yield the sent values that were never polled. Such a value is lost if a higher offset was polled."""
     for transaction in txns:
         if transaction.operation.outcome is Kind.FAIL:
@@ -150,14 +150,16 @@ def _of_losses(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> 
                     f"{to_json(sent.value)} was sent to {sent.key} and never polled, although the higher offset "
                     f"{beyond.offset} was:"
                 )
-                yield Breach("lost-write", headline, (sent.by, beyond.by))
+                yield LogViolation("lost-write", headline, (sent.by, beyond.by))
             elif transaction.operation.outcome is Kind.OK:
-                yield Breach("unseen", f"{to_json(sent.value)} was sent to {sent.key} and never polled:", (sent.by,))
+                yield LogViolation(
+                    "unseen", f"{to_json(sent.value)} was sent to {sent.key} and never polled:", (sent.by,)
+                )
 
 
 # --- the order of each process's sends and polls
 
-MOVES: Final = frozenset({"assign", "subscribe", "crash"})
+REPOSITIONING_ACTIONS: Final = frozenset({"assign", "subscribe", "crash"})
 """The actions after which a consumer may be at any offset."""
 
 
@@ -169,9 +171,9 @@ class _Client:
     polled: dict[str, Polled] = field(default_factory=dict)
 
 
-def breaches_of_order(
+def order_violations(
     history: History, txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]
-) -> Iterator[Breach]:
+) -> Iterator[LogViolation]:
     """Yield polls that skip or go backward and sends that go backward, within (`int-`) and between transactions."""
     transactions = {transaction.operation.invocation: transaction for transaction in txns}
     clients: dict[Process, _Client] = {}
@@ -179,19 +181,19 @@ def breaches_of_order(
         client = clients.setdefault(operation.process, _Client())
         transaction = transactions.get(operation.invocation)
         if transaction is None:
-            if operation.action in MOVES:
+            if operation.action in REPOSITIONING_ACTIONS:
                 client.polled.clear()
             continue
         was_moved = _was_rebalanced(history, operation)
         if was_moved:
             client.polled.clear()
-        yield from _of_sends(transaction, client)
-        yield from _of_polls(transaction, client, logs)
+        yield from _send_violations(transaction, client)
+        yield from _poll_violations(transaction, client, logs)
         if was_moved or (operation.outcome is not Kind.OK and operation.action != "send"):
             client.polled.clear()
 
 
-def _of_sends(transaction: LogTransaction, client: _Client) -> Iterator[Breach]:
+def _send_violations(transaction: LogTransaction, client: _Client) -> Iterator[LogViolation]:
     for sent in transaction.sent:
         if sent.offset is None:
             continue
@@ -200,10 +202,12 @@ def _of_sends(transaction: LogTransaction, client: _Client) -> Iterator[Breach]:
         if before is not None and before.offset is not None and sent.offset <= before.offset:
             kind = "int-nonmonotonic-send" if before.by is sent.by else "nonmonotonic-send"
             headline = f"A send to {sent.key} got offset {before.offset}, and the next send got offset {sent.offset}:"
-            yield Breach(kind, headline, (before.by, sent.by))
+            yield LogViolation(kind, headline, (before.by, sent.by))
 
 
-def _of_polls(transaction: LogTransaction, client: _Client, logs: Mapping[str, TopicLog]) -> Iterator[Breach]:
+def _poll_violations(
+    transaction: LogTransaction, client: _Client, logs: Mapping[str, TopicLog]
+) -> Iterator[LogViolation]:
     for polled in transaction.polled:
         before = client.polled.get(polled.key)
         client.polled[polled.key] = polled
@@ -214,12 +218,12 @@ def _of_polls(transaction: LogTransaction, client: _Client, logs: Mapping[str, T
         prefix = "int-" if before.by is polled.by else ""
         where = f"Polls of {polled.key} returned offset {before.offset} and then {polled.offset}"
         if steps < 1:
-            yield Breach(f"{prefix}nonmonotonic-poll", f"{where}:", (before.by, polled.by))
+            yield LogViolation(f"{prefix}nonmonotonic-poll", f"{where}:", (before.by, polled.by))
         elif steps > 1:
             between = log.in_order[log.rank[before.offset] + 1]
             witness = next(iter(log.at[between].values())).by
             headline = f"{where}, skipping the value at offset {between}:"
-            yield Breach(f"{prefix}poll-skip", headline, (before.by, polled.by, witness))
+            yield LogViolation(f"{prefix}poll-skip", headline, (before.by, polled.by, witness))
 
 
 def _was_rebalanced(history: History, operation: Operation) -> bool:

@@ -11,7 +11,7 @@ from ...histories.history import History
 from ...histories.values import Map, Value, identity, to_json
 from ..grouping import by_session
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, answered, quote, result_of, with_largest_before
+from .invariant import Invariant, ScanResult, completed, quote, result_of, with_largest_before
 
 
 class _Seen(NamedTuple):
@@ -44,20 +44,20 @@ class MonotonicKeys(Invariant):
     def scan(self, history: History) -> ScanResult:
         ranks = None if self.versions is None else {identity(each): rank for rank, each in enumerate(self.versions)}
         checked = 0
-        for session_reads in by_session(answered(history, self.read)):
-            for key, sequence in self._lines(session_reads, history):
-                rank_by_read = {seen.read.invocation: _age(seen.version, ranks) for seen in sequence}
+        for session_reads in by_session(completed(history, self.read)):
+            for key, sequence in self._versions_by_key(session_reads, history):
+                rank_by_read = {seen.read.invocation: _version_rank(seen.version, ranks) for seen in sequence}
                 unknown = next((seen.read for seen in sequence if rank_by_read[seen.read.invocation] is None), None)
                 if unknown is not None:
                     reason = f"the version order does not include the value read by {quote(unknown)}"
                     return ScanResult(undecided_reason=f"not applicable: {reason}")
-                pairs, anomaly = self._older(key, sequence, rank_by_read)
+                pairs, anomaly = self._find_regression(key, sequence, rank_by_read)
                 checked += pairs
                 if anomaly is not None:
                     return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked)
 
-    def _older(
+    def _find_regression(
         self, key: Value, sequence: Sequence[_Seen], rank_by_read: Mapping[int, float | None]
     ) -> tuple[int, Anomaly | None]:
         """Return the number of reads that follow another, and an anomaly for the first that returns an older version."""
@@ -79,7 +79,7 @@ class MonotonicKeys(Invariant):
         return pairs, None
 
     @staticmethod
-    def _lines(reads: Sequence[Operation], history: History) -> Iterator[tuple[Value, Sequence[_Seen]]]:
+    def _versions_by_key(reads: Sequence[Operation], history: History) -> Iterator[tuple[Value, Sequence[_Seen]]]:
         """Yield each key with the versions that `reads` returned for it, in invocation order."""
         keys: dict[Any, Value] = {}
         sequences: dict[Any, list[_Seen]] = {}
@@ -93,7 +93,7 @@ class MonotonicKeys(Invariant):
         return ((keys[name], sequence) for name, sequence in sequences.items())
 
 
-def _age(version: Value, ranks: dict[Any, int] | None) -> float | None:
+def _version_rank(version: Value, ranks: dict[Any, int] | None) -> float | None:
     """Return a number that increases with the version, or None if the version's order is unknown."""
     if version is None:
         return float("-inf")

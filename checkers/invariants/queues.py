@@ -13,7 +13,16 @@ from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..grouping import by_key, by_session, element_of
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, ended, malformed, moments, place_of, refused, result_of
+from .invariant import (
+    Invariant,
+    ScanResult,
+    completion_position,
+    endpoints,
+    failed_attempts,
+    key_suffix,
+    malformed,
+    result_of,
+)
 
 
 class _Taken(NamedTuple):
@@ -24,7 +33,7 @@ class _Taken(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True)
-class _OfQueues(Invariant):
+class _QueueInvariant(Invariant):
     """The base class of queue checkers.
 
     Attributes:
@@ -66,7 +75,7 @@ class _OfQueues(Invariant):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Queue(_OfQueues):
+class Queue(_QueueInvariant):
     """Checks that each dequeued element was enqueued earlier, and at least as often as it is dequeued. O(n log n).
 
     Attributes:
@@ -106,7 +115,7 @@ class Queue(_OfQueues):
         for element, by in taken:
             elements.setdefault(by.invocation, []).append(element)
         takers = {by.invocation: by for _, by in taken}
-        for begins, operation in moments([*put, *takers.values()]):
+        for begins, operation in endpoints([*put, *takers.values()]):
             if operation.action == self.enqueue:
                 begun[identity(operation.argument)] += begins
                 continue
@@ -126,7 +135,7 @@ class Queue(_OfQueues):
         shown = [next(each for each in takers if each.invocation == number) for number in invocations]
         if not sources:
             headline = f"{to_json(element)} was dequeued{where}, but never enqueued:"
-            beside = refused(history, (self.enqueue,), shown[-1], element)
+            beside = failed_attempts(history, (self.enqueue,), shown[-1], element)
             return self.violation("unexpected-element", headline, shown[-1], beside=beside)
         early = [each for each in sources if takers[-1].precedes(each)]
         if len(sources) >= len(takers):
@@ -140,7 +149,7 @@ class Queue(_OfQueues):
         """Return an anomaly if an element was dequeued before one that the same session enqueued earlier."""
         earliest: list[tuple[Operation, Operation]] = []
         for pair in reversed(pairs):
-            earliest.append(min([pair, *earliest[-1:]], key=lambda each: ended(each[1])))
+            earliest.append(min([pair, *earliest[-1:]], key=lambda each: completion_position(each[1])))
         earliest.reverse()
         begins = [put.began for put, _ in pairs]
         for put, by in pairs:
@@ -155,7 +164,7 @@ class Queue(_OfQueues):
 
 
 @dataclass(frozen=True, kw_only=True)
-class TotalQueue(_OfQueues):
+class TotalQueue(_QueueInvariant):
     """Checks that every enqueued element is dequeued, and no other. Duplicates are allowed. O(n log n).
 
     A queue is drained if, after every enqueue that is not pending has completed, a drain completes or a dequeue finds
@@ -173,7 +182,7 @@ class TotalQueue(_OfQueues):
             checked += len(taken)
             attempts = Counter(identity(each.argument) for each in put)
             missing = _missing(put, taken)
-            evidence += _counted(put, taken, attempts, len(missing))
+            evidence += _count_elements(put, taken, attempts, len(missing))
             drained = self._drained(put, takes, history)
             if drained is not None:
                 checked += sum(each.outcome is Kind.OK for each in put)
@@ -182,12 +191,12 @@ class TotalQueue(_OfQueues):
                     return ScanResult(anomaly=lost, checked=checked, evidence=dict(evidence))
                 evidence["perhaps_taken"] += len(missing)
             elif put and not undrained:
-                undrained = f"the queue{place_of(put[0])} was never drained, so its remaining elements are unknown"
+                undrained = f"the queue{key_suffix(put[0])} was never drained, so its remaining elements are unknown"
             unexpected = next((each for each in taken if identity(each.element) not in attempts), None)
             if unexpected is not None:
                 element, where = to_json(unexpected.element), _from_queue(unexpected.by)
                 headline = f"{element} was dequeued{where}, but never enqueued:"
-                beside = refused(history, (self.enqueue,), unexpected.by, unexpected.element)
+                beside = failed_attempts(history, (self.enqueue,), unexpected.by, unexpected.element)
                 anomaly = self.violation("unexpected-element", headline, unexpected.by, beside=beside)
                 return ScanResult(anomaly=anomaly, checked=checked)
         return ScanResult(checked=checked, undecided_reason=undrained, evidence=dict(evidence))
@@ -212,7 +221,7 @@ class TotalQueue(_OfQueues):
             return None
         names = ", ".join(to_json(each.argument) for each in least)
         perhaps = f", and pending dequeues account for only {len(pending)} of them" if pending else ""
-        headline = f"The queue{place_of(drained)} was drained without returning {names}{perhaps}:"
+        headline = f"The queue{key_suffix(drained)} was drained without returning {names}{perhaps}:"
         return self.violation("lost-element", headline, *least, *pending, drained)
 
 
@@ -239,7 +248,7 @@ def _missing(put: Sequence[Operation], taken: Sequence[_Taken]) -> list[Operatio
     return missing
 
 
-def _counted(
+def _count_elements(
     put: Sequence[Operation], taken: Sequence[_Taken], attempts: Counter[Hashable], missing: int
 ) -> Counter[str]:
     """Count the elements that were acknowledged, dequeued, duplicated, recovered from pending enqueues, and lost."""

@@ -11,7 +11,7 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..verdict import Anomaly
-from .invariant import Invariant, ScanResult, answered, malformed, named, result_of
+from .invariant import Invariant, ScanResult, completed, malformed, not_failed, result_of
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -36,18 +36,18 @@ class RangeQueries(Invariant):
     requires: ClassVar[str] = "completed range query"
 
     def scan(self, history: History) -> ScanResult:
-        adds = named(history, self.adds)
-        queries = answered(history, self.query)
+        adds = not_failed(history, self.adds)
+        queries = completed(history, self.query)
         shown = 0
         for query in queries:
             found = _pairs(query, history)
             shown += len(found)
-            anomaly = next(self._wrong(query, found, adds, _bounds(query, history)), None)
+            anomaly = next(self._violations(query, found, adds, _bounds(query, history)), None)
             if anomaly is not None:
                 return ScanResult(anomaly=anomaly, checked=len(queries))
         return ScanResult(checked=len(queries), evidence={"shown": shown})
 
-    def _wrong(
+    def _violations(
         self, query: Operation, found: list[tuple[Any, Value]], adds: list[Operation], bounds: tuple[Any, Any]
     ) -> Iterator[Anomaly]:
         """Yield the anomalies in the result of `query`."""
@@ -59,8 +59,8 @@ class RangeQueries(Invariant):
         for pair, element in zip(found, shown, strict=True):
             if shown.count(element) > 1:
                 yield self.violation("duplicate-element", f"{to_json(pair)} was returned more than once:", query)
-        asked = {identity((add.key, add.argument)): add for add in adds}
-        for element, add in asked.items():
+        by_element = {identity((add.key, add.argument)): add for add in adds}
+        for element, add in by_element.items():
             is_due = add.outcome is Kind.OK and add.precedes(query) and first <= add.key <= last
             if is_due and element not in shown:
                 headline = (
@@ -68,7 +68,7 @@ class RangeQueries(Invariant):
                 )
                 yield self.violation("lost-element", headline, add, query)
         for pair, element in zip(found, shown, strict=True):
-            added = asked.get(element)
+            added = by_element.get(element)
             if added is None or query.precedes(added) or not first <= pair[0] <= last:
                 known = (query,) if added is None else (query, added)
                 yield self.violation(

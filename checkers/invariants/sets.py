@@ -13,11 +13,21 @@ from ...histories.values import identity, to_json
 from ..convergence.collection import Readout, elements_of, some
 from ..grouping import by_key, element_of, grouped
 from ..verdict import Anomaly
-from .invariant import QUOTED_MAX, Invariant, ScanResult, answered, ended, moments, named, place_of, refused
+from .invariant import (
+    QUOTED_MAX,
+    Invariant,
+    ScanResult,
+    completed,
+    completion_position,
+    endpoints,
+    failed_attempts,
+    key_suffix,
+    not_failed,
+)
 
 
 @dataclass(frozen=True, kw_only=True)
-class OfSets(Invariant):
+class SetInvariant(Invariant):
     """The base class of set checkers.
 
     Attributes:
@@ -33,12 +43,12 @@ class OfSets(Invariant):
     def _sets(self, history: History) -> Iterator[_Set]:
         """Yield each set that was read, with its reads in invocation order."""
         reads: dict[Hashable, list[Readout]] = {}
-        for operation in answered(history, self.read):
+        for operation in completed(history, self.read):
             if operation.result is not None or history.header.nil_read == "absent":
                 reads.setdefault(identity(operation.key), []).append(
                     Readout(operation, elements_of(operation, history))
                 )
-        adds = by_key(named(history, self.adds))
+        adds = by_key(not_failed(history, self.adds))
         declared = history.header.initial
         initial = frozenset(identity(element) for element in declared) if isinstance(declared, tuple) else frozenset()
         for key, key_reads in reads.items():
@@ -52,19 +62,21 @@ class OfSets(Invariant):
         }
         return [each for each in history.operations if each.action in self.adds and element_of(each) in shown]
 
-    def _strange(self, observed: _Set, history: History) -> Anomaly | None:
+    def _find_unexpected(self, observed: _Set, history: History) -> Anomaly | None:
         """Return an anomaly for a read that returned an element before any add of it that may have taken effect began."""
         shown = {read.operation.invocation: read for read in observed.reads}
         begun = set(observed.initial)
-        for begins, operation in moments([*observed.adds, *(read.operation for read in observed.reads)]):
+        for begins, operation in endpoints([*observed.adds, *(read.operation for read in observed.reads)]):
             read = shown.get(operation.invocation)
             if read is None and begins:
                 begun.add(identity(operation.argument))
             elif read is not None and not begins and not begun >= read.shown:
                 element = next(each for each in read.elements if identity(each) not in begun)
                 late = [each for each in observed.adds if identity(each.argument) == identity(element)]
-                headline = f"A read{place_of(operation)} returned {to_json(element)}, which had not been added by then:"
-                beside = refused(history, self.adds, operation, element)
+                headline = (
+                    f"A read{key_suffix(operation)} returned {to_json(element)}, which had not been added by then:"
+                )
+                beside = failed_attempts(history, self.adds, operation, element)
                 return self.violation("unexpected-element", headline, operation, *late, beside=beside)
         return None
 
@@ -78,7 +90,7 @@ class _Set(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Set(OfSets):
+class Set(SetInvariant):
     """Checks that the last read has all previously acknowledged elements, and no read has one that was never added.
 
     The last read is the completed read that was invoked last. O(n log n + e) for e elements in all results.
@@ -105,7 +117,7 @@ class Set(OfSets):
                 return ScanResult(
                     anomaly=self._lost(lost, last.operation), checked=checked, evidence={"lost": len(lost)}
                 )
-            unexpected = self._strange(observed, history)
+            unexpected = self._find_unexpected(observed, history)
             if unexpected is not None:
                 return ScanResult(anomaly=unexpected, checked=checked)
         return ScanResult(checked=checked, evidence=dict(evidence))
@@ -113,7 +125,7 @@ class Set(OfSets):
     def _lost(self, lost: Sequence[Operation], last: Operation) -> Anomaly:
         names, which = some([each.argument for each in lost]), "them" if len(lost) > 1 else "it"
         were = "were" if len(lost) > 1 else "was"
-        headline = f"{names} {were} acknowledged before the last read{place_of(last)}, which lacks {which}:"
+        headline = f"{names} {were} acknowledged before the last read{key_suffix(last)}, which lacks {which}:"
         return self.violation("lost-element", headline, *lost[: QUOTED_MAX - 1], last)
 
 
@@ -154,7 +166,7 @@ class _Timeline(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True)
-class SetFull(OfSets):
+class SetFull(SetInvariant):
     """Tracks each element at each node, like Jepsen's `set-full`, and checks that no visible element is lost.
 
     If the history has no nodes, all reads count as one node. An element is known once its add is acknowledged or a read
@@ -192,9 +204,11 @@ class SetFull(OfSets):
                 fates[timeline.fate] += 1
                 lags += [lag for lag in (timeline.lag_ns,) if timeline.fate in {"stable", "stale"} and lag is not None]
                 if timeline.fate == "lost" or (self.linearizable and timeline.fate in {"stale", "never-read"}):
-                    return ScanResult(anomaly=self._told(timeline), checked=checked, evidence=_counted(fates, lags))
+                    return ScanResult(
+                        anomaly=self._explain(timeline), checked=checked, evidence=_summarize(fates, lags)
+                    )
                 late = timeline if late is None and timeline.fate == "never-read" else late
-            unexpected = self._twice(observed) or self._strange(observed, history)
+            unexpected = self._find_duplicate(observed) or self._find_unexpected(observed, history)
             if unexpected is not None:
                 return ScanResult(anomaly=unexpected, checked=checked)
         undecided_reason = (
@@ -202,17 +216,17 @@ class SetFull(OfSets):
             if late is None
             else f"{to_json(late.add.argument)} was added but never read: it may be lost or only delayed"
         )
-        return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=_counted(fates, lags))
+        return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=_summarize(fates, lags))
 
-    def _twice(self, observed: _Set) -> Anomaly | None:
+    def _find_duplicate(self, observed: _Set) -> Anomaly | None:
         for read in observed.reads:
             if len(read.shown) < len(read.elements):
                 twice, times = read.counts.most_common(1)[0]
-                headline = f"A read{place_of(read.operation)} returned {to_json(read.value_of(twice))} {times} times:"
+                headline = f"A read{key_suffix(read.operation)} returned {to_json(read.value_of(twice))} {times} times:"
                 return self.violation("duplicate-element", headline, read.operation)
         return None
 
-    def _told(self, timeline: _Timeline) -> Anomaly:
+    def _explain(self, timeline: _Timeline) -> Anomaly:
         element, fate = to_json(timeline.add.argument), timeline.fate
         assert timeline.absent is not None, "a lost, stale or never-read element is missing from a read"
         where = f" at {timeline.absent.node}" if timeline.absent.node else ""
@@ -227,7 +241,7 @@ class SetFull(OfSets):
         return self.violation(kind, headlines[fate], *(by_invocation[number] for number in sorted(by_invocation)))
 
 
-def _counted(fates: Mapping[str, int], lags: Sequence[int]) -> dict[str, Any]:
+def _summarize(fates: Mapping[str, int], lags: Sequence[int]) -> dict[str, Any]:
     """Return the counts of (element, node) pairs by fate, and quantiles of the visibility lag."""
     ordered = sorted(lags)
     quantiles = {"lag_median_ns": 50, "lag_p99_ns": 99, "lag_max_ns": 100}
@@ -241,7 +255,7 @@ def _timelines(observed: _Set) -> Iterator[_Timeline]:
     """Yield the timeline of each added element at each node."""
     by_node = grouped(observed.reads, lambda read: read.operation.node)
     first_seen: dict[Hashable, Operation] = {}
-    for read in sorted(observed.reads, key=lambda read: ended(read.operation)):
+    for read in sorted(observed.reads, key=lambda read: completion_position(read.operation)):
         for element in read.identities:
             first_seen.setdefault(element, read.operation)
     shown = {node: _rows(reads) for node, reads in by_node.items()}
@@ -249,7 +263,7 @@ def _timelines(observed: _Set) -> Iterator[_Timeline]:
         seen = first_seen.get(element)
         witnesses = [each for each in (add if add.outcome is Kind.OK else None, seen) if each is not None]
         if witnesses:
-            known = min(witnesses, key=ended)
+            known = min(witnesses, key=completion_position)
             for node, reads in by_node.items():
                 absent, showing = _last_absent(reads, shown[node].get(element, []), known)
                 yield _Timeline(add, known, absent, showing, seen)
@@ -282,6 +296,8 @@ def _first_adds(adds: Sequence[Operation]) -> dict[Hashable, Operation]:
     for add in adds:
         name = identity(add.argument)
         known = first.setdefault(name, add)
-        if add.outcome is Kind.OK and (known.outcome is not Kind.OK or ended(add) < ended(known)):
+        if add.outcome is Kind.OK and (
+            known.outcome is not Kind.OK or completion_position(add) < completion_position(known)
+        ):
             first[name] = add
     return first

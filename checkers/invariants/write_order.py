@@ -10,12 +10,12 @@ from typing import ClassVar
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
-from .invariant import ScanResult, ended, place_of
-from .sets import OfSets
+from .invariant import ScanResult, completion_position, key_suffix
+from .sets import SetInvariant
 
 
 @dataclass(frozen=True, kw_only=True)
-class WriteOrder(OfSets):
+class WriteOrder(SetInvariant):
     """Checks that a read that returns a write also returns every write acknowledged before that write began.
 
     Each value is written once, and a read returns all values. Strict serializability forbids this anomaly, which Jepsen
@@ -36,8 +36,8 @@ class WriteOrder(OfSets):
             for write in observed.adds:
                 began.setdefault(identity(write.argument), write)
             acknowledged = _acknowledged(observed.adds)
-            in_order = sorted(acknowledged.values(), key=ended)
-            ends = [ended(write) for write in in_order]
+            in_order = sorted(acknowledged.values(), key=completion_position)
+            ends = [completion_position(write) for write in in_order]
             for read in observed.reads:
                 writes = (began[each] for each in read.shown if each in began)
                 latest = max(writes, key=lambda write: write.began, default=None)
@@ -49,14 +49,14 @@ class WriteOrder(OfSets):
                 if sum(write.precedes(latest) for write in shown) < due:
                     missing = next(each for each in in_order if identity(each.argument) not in read.shown)
                     headline = (
-                        f"This read{place_of(read.operation)} returned {to_json(latest.argument)} but not "
+                        f"This read{key_suffix(read.operation)} returned {to_json(latest.argument)} but not "
                         f"{to_json(missing.argument)}, which was acknowledged before that write began:"
                     )
                     return ScanResult(
                         anomaly=self.violation("write-reordered", headline, missing, latest, read.operation),
                         checked=checked,
                     )
-            unexpected = self._strange(observed, history)
+            unexpected = self._find_unexpected(observed, history)
             if unexpected is not None:
                 return ScanResult(anomaly=unexpected, checked=checked + 1)
         return ScanResult(checked=checked)
@@ -65,6 +65,6 @@ class WriteOrder(OfSets):
 def _acknowledged(writes: Sequence[Operation]) -> dict[Hashable, Operation]:
     """Return the first acknowledged write of each value."""
     first: dict[Hashable, Operation] = {}
-    for write in sorted((each for each in writes if each.outcome is Kind.OK), key=ended):
+    for write in sorted((each for each in writes if each.outcome is Kind.OK), key=completion_position):
         first.setdefault(identity(write.argument), write)
     return first

@@ -11,22 +11,22 @@ from typing import Any, Final, Literal, Protocol, TypeAlias
 import msgspec
 import numpy as np
 
-from ..builder import ColumnsBuilder
-from ..columns import NO_TIME, Columns, order_of, reordered
+from ..columnar.builder import ColumnsBuilder
+from ..columnar.native_table import NativeTable
+from ..columnar.pages import PageBuffer, Paged, PageList
+from ..columns import NO_TIME, Columns, reorder, sort_order
 from ..errors import MalformedHistory
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..header import EMPTY_HEADER, Header
-from ..native_table import NativeTable
-from ..pages import PageBuffer, Paged, PageList
 from ..sources import Limits, Source
 from ..values import Map, Value
-from .dates import First
-from .pairs import are_pairs, split
-from .refusals import is_mismatch
+from .parsing.cas_errors import is_mismatch
+from .parsing.dates import DateOrder
+from .parsing.key_value_pairs import are_pairs, split_pairs
 
 FailedCas: TypeAlias = Literal["drop", "observe"]
 
-INDEXED: Final = "the lines are not in index order; events were sorted by index"
+SORTED_BY_INDEX_NOTE: Final = "the lines are not in index order; events were sorted by index"
 
 
 class Codec(Protocol):
@@ -35,7 +35,7 @@ class Codec(Protocol):
     NAME: str
     """The format's name for `--format`."""
 
-    def recognise(self, head: bytes, /) -> bool:
+    def recognize(self, head: bytes, /) -> bool:
         """Return whether a file that starts with `head` is a history in this format."""
         ...
 
@@ -81,11 +81,11 @@ class Draft:
         columns: Mapping[str, str] = MappingProxyType({}),
     ) -> None:
         self.limits, self.lenient, self.failed_cas, self.columns = limits, lenient, failed_cas, columns
-        self.dates: First | None = None
+        self.dates: DateOrder | None = None
         self.header: Header = EMPTY_HEADER
         self.notes: list[str] = []
         self.pairs: bool | None = False
-        self.anonymous, self.heeds_index = False, True
+        self.anonymous, self.uses_index = False, True
         self.began: int | None = None
         self._builder = ColumnsBuilder()
         self._lines, self._indices = array("q"), array("q")
@@ -127,7 +127,7 @@ class Draft:
         if len(self) >= self.limits.events_max:
             raise self.limits.exceeded("events_max", "there are more events", line=line)
         if self.lenient and may_be_client(process, action) and (type(process) is int or kind is not Kind.INFO):
-            self._mend(line, process, kind, action)
+            self._repair_pairing(line, process, kind, action)
         self._builder.add(
             process,
             kind,
@@ -143,7 +143,7 @@ class Draft:
         self._lines.append(line)
         if index is not None:
             self._indices.append(index)
-        self._grown()
+        self._after_add()
 
     def takes_all(self, events: int) -> bool:
         """Return whether `events` more events can be added in bulk: none needs repair or rewriting, and they fit the limit."""
@@ -155,7 +155,7 @@ class Draft:
         self._builder.extend(**columns)
         self._indices.extend(place for place in index if place is not None)
         self._lines.extend(range(first, first + len(self._builder) - begin))
-        self._grown()
+        self._after_add()
 
     def texts(self) -> Sequence[Any]:
         """Return the value tables that the Rust core uses to encode events."""
@@ -167,14 +167,14 @@ class Draft:
         self._builder.add_coded(columns, errors)
         self._lines.frombytes(lines)
         self._indices.frombytes(indices)
-        self._grown()
+        self._after_add()
 
     def add_rows(self, lines: Sequence[int], **columns: Sequence[Any]) -> None:
         """Append one event for each of `lines`, in bulk if possible."""
         if self.takes_all(len(lines)):
             self._builder.extend(**columns)
             self._lines.extend(lines)
-            self._grown()
+            self._after_add()
             return
         for line, *fields in zip(lines, *columns.values(), strict=True):
             self.add(line, **dict(zip(columns, fields, strict=True)))
@@ -183,22 +183,22 @@ class Draft:
         """Append `event` as the event on `line`, ignoring its index."""
         self.add(line, **fields_of(event))
 
-    def count_from(self, times: Iterable[int]) -> None:
+    def lower_time_origin(self, times: Iterable[int]) -> None:
         """Lower the time origin `began` to the earliest of `times`."""
         self.began = min(chain(times, () if self.began is None else (self.began,)), default=None)
 
-    def shelf(self) -> PageBuffer:
+    def spill_buffer(self) -> PageBuffer:
         """Return a new buffer for data that must wait until the whole file has been read."""
         return PageList()
 
-    def so_far(self) -> Iterator[Columns]:
+    def batches_so_far(self) -> Iterator[Columns]:
         """Yield the events read so far, in line order and in batches."""
         yield self._builder.columns()
 
-    def _grown(self) -> None:
+    def _after_add(self) -> None:
         """Handle the addition of events. Subclasses override this hook."""
 
-    def leave_out(self, problem: MalformedHistory) -> None:
+    def skip_or_raise(self, problem: MalformedHistory) -> None:
         """Record that a malformed line was skipped, or raise `problem` if reading is not lenient."""
         if not self.lenient:
             raise problem
@@ -209,36 +209,38 @@ class Draft:
         """The source line of each event."""
         return self._lines
 
-    def told(self) -> Columns:
+    def finish(self) -> Columns:
         """Return the final columns of the history. No event may be added afterwards."""
         columns, table = self._builder.finish()
-        columns = self._in_order(self._counted(columns))
+        columns = self._in_order(self._relative_times(columns))
         if self.pairs is None and are_pairs([(columns, table if isinstance(table, NativeTable) else table.values)]):
-            self._take_pairs()
-        return split(columns, table) if self.pairs else msgspec.structs.replace(columns, values=tuple(table.values))
+            self._assume_pairs()
+        return (
+            split_pairs(columns, table) if self.pairs else msgspec.structs.replace(columns, values=tuple(table.values))
+        )
 
-    def _counted(self, columns: Columns) -> Columns:
+    def _relative_times(self, columns: Columns) -> Columns:
         if not self.began:
             return columns
         time = np.where(columns.time == NO_TIME, NO_TIME, columns.time - self.began)
         return msgspec.structs.replace(columns, time=time)
 
-    def _take_pairs(self) -> None:
+    def _assume_pairs(self) -> None:
         self.pairs = True
         self.notes.append("every value is a pair, so each is read as [key value]")
 
     def _in_order(self, columns: Columns) -> Columns:
         """Sort the events by their `index` field, if each has a distinct one and the lines are in another order."""
-        if len(self._indices) != len(self) or not self.heeds_index:
+        if len(self._indices) != len(self) or not self.uses_index:
             return columns
-        order = order_of(np.frombuffer(self._indices, dtype=np.int64))
+        order = sort_order(np.frombuffer(self._indices, dtype=np.int64))
         if order is None:
             return columns
-        self.notes.append(INDEXED)
+        self.notes.append(SORTED_BY_INDEX_NOTE)
         self._lines = array("q", np.array(self._lines, dtype=np.int64)[order].tobytes())
-        return reordered(columns, order)
+        return reorder(columns, order)
 
-    def _mend(self, line: int, process: Process, kind: Kind, action: str) -> None:
+    def _repair_pairing(self, line: int, process: Process, kind: Kind, action: str) -> None:
         """Repair the pairing after skipped lines: an operation whose completion was skipped becomes pending."""
         waiting = self._open.get(process)
         if kind is not Kind.INVOKE:

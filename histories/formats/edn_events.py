@@ -14,17 +14,17 @@ from typing import Any, Final
 import msgspec
 
 from ... import native
+from ..columnar.pages import Paged
 from ..errors import MalformedHistory
 from ..event import Kind
-from ..pages import Paged
 from ..sources import Source
 from ..values import Value, to_json
 from .codec import Draft
-from .edn import PAIR_TAG, EdnReader
-from .fields import decode
-from .jepsen import add_jepsen
-from .jepsen_lines import Notation, jepsen_lines
+from .jepsen.events import add_jepsen
+from .jepsen.writer import Notation, jepsen_lines
+from .line_based.fields import decode
 from .native_lines import NativeLines
+from .parsing.edn import PAIR_TAG, EdnReader
 
 NAME = "edn"
 
@@ -44,7 +44,7 @@ _WORD: Final = re.compile(r"[A-Za-z_][\w-]*(?:/[A-Za-z_][\w-]*)?", re.ASCII)
 _INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
 
 
-def recognise(head: bytes) -> bool:
+def recognize(head: bytes) -> bool:
     """Return whether `head` starts with a map that has an event type."""
     begun = _BEGINS.match(head)
     if begun is None:
@@ -59,14 +59,14 @@ def recognise(head: bytes) -> bool:
     return False
 
 
-def list_in(head: bytes) -> int:
+def find_event_list(head: bytes) -> int:
     """Return the offset of a list of events inside the map that `head` starts, or 0 if there is none.
 
     Raises:
         MalformedHistory: There are several such lists.
     """
     lists = _LIST.finditer(head) if head.lstrip().startswith(b"{") else ()
-    found = [match.end() for match in lists if recognise(head[match.end() :])]
+    found = [match.end() for match in lists if recognize(head[match.end() :])]
     if len(found) > 1:
         raise MalformedHistory("found a second list of events", hint="Put each list in its own file")
     return found[0] if found else 0
@@ -96,8 +96,8 @@ def read(source: Source, draft: Draft) -> None:
         MalformedHistory: The file is not valid EDN, or a map is not an event.
     """
     draft.pairs = None
-    events = _Events(draft, alone=source.is_enclosed)
-    natively = NativeLines("edn", answers=True, is_ready=events.are_complete, count=events.count)
+    events = _EventReader(draft, alone=source.is_enclosed)
+    natively = NativeLines("edn", has_result_field=True, is_ready=events.are_complete, count=events.count)
     for piece in source.pieces():
         for first, left in natively.read(piece, source.number, draft):
             for number, line in enumerate(BytesIO(left), first):
@@ -105,15 +105,15 @@ def read(source: Source, draft: Draft) -> None:
     events.end()
 
 
-class _Events:
+class _EventReader:
     """An incremental reader of EDN events."""
 
     def __init__(self, draft: Draft, *, alone: bool) -> None:
         self._draft = draft
-        self._reader = self._new(enclosed=True, alone=alone)
+        self._reader = self._new_parser(enclosed=True, alone=alone)
         self._began, self._next, self._bytes = 0, 0, 0
 
-    def _new(self, *, enclosed: bool, alone: bool = False) -> EdnReader:
+    def _new_parser(self, *, enclosed: bool, alone: bool = False) -> EdnReader:
         return EdnReader(depth_max=self._draft.limits.depth_max + 1, enclosed=enclosed, alone=alone)
 
     def are_complete(self) -> bool:
@@ -131,12 +131,12 @@ class _Events:
         if not self._reader.is_inside:
             self._began = line
         elif self._draft.lenient and piece[:1] in b"{#":  # a new event starts, so the previous one is incomplete
-            self._leave_out(MalformedHistory("the event is incomplete"), self._began)
+            self._skip_or_raise(MalformedHistory("the event is incomplete"), self._began)
             self._began = line
         try:
             forms = self._forms(decode(piece))
         except MalformedHistory as problem:
-            self._leave_out(problem, line)
+            self._skip_or_raise(problem, line)
             return
         for form in forms:
             self._add(form, line)
@@ -159,18 +159,18 @@ class _Events:
         try:
             add_jepsen(_event(form), self._began, self._draft)
         except MalformedHistory as problem:
-            self._draft.leave_out(problem.located(line=self._began))
+            self._draft.skip_or_raise(problem.located(line=self._began))
         self._began = line  # the next event starts on this line
 
-    def _leave_out(self, problem: MalformedHistory, line: int) -> None:
-        self._draft.leave_out(problem.located(line=line))
-        self._reader = self._new(enclosed=False)
+    def _skip_or_raise(self, problem: MalformedHistory, line: int) -> None:
+        self._draft.skip_or_raise(problem.located(line=line))
+        self._reader = self._new_parser(enclosed=False)
 
     def end(self) -> None:
         """Finish reading. An incomplete last event is an error, or is skipped if reading is lenient."""
         if self._reader.is_open:
             hint = "A bracket is missing, or the writer was interrupted; pass --lenient to skip the event"
-            self._draft.leave_out(MalformedHistory("the last event is incomplete", line=self._began, hint=hint))
+            self._draft.skip_or_raise(MalformedHistory("the last event is incomplete", line=self._began, hint=hint))
         if any(tag.startswith(PAIR_TAG) for tag in self._reader.tags):
             self._draft.pairs = True
 

@@ -17,19 +17,19 @@ from typing import Any, Final
 
 import msgspec
 
+from ..columnar.pages import Paged
 from ..columns import KINDS, Columns
 from ..errors import MalformedHistory, UsageError
 from ..event import NOTHING, Event, Missing
 from ..header import EMPTY_HEADER, Header
-from ..pages import Paged
 from ..sources import Source
 from ..values import Map, to_json
 from .codec import Draft
-from .fields import FIELDS, add_fields, brief, decode, frozen, whole
-from .lines import read_lines
+from .json.fast_path import add_json_lines
+from .line_based.fields import FIELDS, abbreviate, add_fields, as_integer, decode, frozen_field
+from .line_based.reader import read_lines
+from .line_based.writer import format_lines, optional_field, time_field, trailing_fields
 from .native_lines import NativeLines
-from .plain import add_json_lines
-from .spelling import optional, rest_of, spelt, time_after
 
 NAME = "jsonl"
 VERSION: Final = 1
@@ -52,7 +52,7 @@ _LONG_LINE: Final = re.compile(rb'\{(?:"upheld"\s*:|(?:(?!"\s*:\s*\[\s*\{).)*?"t
 _CHOICES: Final = {"order": ("lines", "time"), "nil_read": ("absent", "unknown")}
 
 
-def recognise(head: bytes) -> bool:
+def recognize(head: bytes) -> bool:
     """Return whether the first line is a header or an event."""
     line, end, _ = head.lstrip().partition(b"\n")
     try:
@@ -84,16 +84,16 @@ def _lines(columns: Columns) -> Iterator[bytes]:
         fields = _with_extra({} if error is None else {"error": error}, columns.extras.get(index, NOTHING))
         return f",{to_json(fields)[1:-1]}"
 
-    return spelt(
+    return format_lines(
         (columns.process, lambda code: f'{{"process":{to_json(columns.processes[code])}'),
         (columns.kind, lambda code: f',"type":"{KINDS[code]}"'),
         (columns.action, lambda code: f',"f":{to_json(columns.actions[code])}'),
-        (columns.key, optional(',"key":', columns.values, to_json)),
-        (columns.value, optional(',"value":', columns.values, to_json)),
-        (columns.time, time_after(',"time":')),
-        (columns.session, optional(',"session":', columns.sessions, to_json)),
-        (columns.node, optional(',"node":', columns.nodes, to_json)),
-        rest_of(columns, "}\n", rest),
+        (columns.key, optional_field(',"key":', columns.values, to_json)),
+        (columns.value, optional_field(',"value":', columns.values, to_json)),
+        (columns.time, time_field(',"time":')),
+        (columns.session, optional_field(',"session":', columns.sessions, to_json)),
+        (columns.node, optional_field(',"node":', columns.nodes, to_json)),
+        trailing_fields(columns, "}\n", rest),
     )
 
 
@@ -145,7 +145,7 @@ def decode_object(line: bytes) -> dict[str, Any]:
     except (msgspec.DecodeError, ValueError) as error:
         raise MalformedHistory(f"not JSON: {error}", hint="Write one JSON object per line") from error
     if not isinstance(fields, dict):
-        raise MalformedHistory(f"expected an object, got {brief(fields)}", hint="Write one JSON object per line")
+        raise MalformedHistory(f"expected an object, got {abbreviate(fields)}", hint="Write one JSON object per line")
     return fields
 
 
@@ -181,23 +181,25 @@ def add_header(fields: dict[str, Any], draft: Draft) -> None:
     """
     if draft.header is not EMPTY_HEADER or len(draft):
         raise MalformedHistory("found a second header", hint="Only the first line may be a header; split the file here")
-    if whole(version := fields.get("upheld")) != VERSION or isinstance(version, bool):
+    if as_integer(version := fields.get("upheld")) != VERSION or isinstance(version, bool):
         raise MalformedHistory(
-            f"unsupported format version {brief(version)}; this release reads version {VERSION}", field="upheld"
+            f"unsupported format version {abbreviate(version)}; this release reads version {VERSION}", field="upheld"
         )
     depth_max = draft.limits.depth_max
     known: dict[str, Any] = {name: fields[name] for name in _HEADER_TYPES if fields.get(name) is not None}
     for name, value in known.items():
         if type(value) is not _HEADER_TYPES[name]:
-            raise MalformedHistory(f"{brief(value)} is not of type {_HEADER_TYPES[name].__name__}", field=name)
+            raise MalformedHistory(f"{abbreviate(value)} is not of type {_HEADER_TYPES[name].__name__}", field=name)
     for name, choices in _CHOICES.items():
         if known.get(name, choices[0]) not in choices:
             raise MalformedHistory(
-                f"unknown value {brief(known[name])}", field=name, hint=f"Use {' or '.join(choices)}"
+                f"unknown value {abbreviate(known[name])}", field=name, hint=f"Use {' or '.join(choices)}"
             )
     if "initial" in fields:
-        known["initial"] = frozen(fields, "initial", depth_max)
+        known["initial"] = frozen_field(fields, "initial", depth_max)
     rest = {
-        name: frozen(fields, name, depth_max) for name in fields if name not in {*_HEADER_TYPES, "initial", "upheld"}
+        name: frozen_field(fields, name, depth_max)
+        for name in fields
+        if name not in {*_HEADER_TYPES, "initial", "upheld"}
     }
     draft.header = Header(**known, extra=Map(rest))

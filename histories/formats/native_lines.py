@@ -8,14 +8,14 @@ from typing import Any, Final, Literal
 import msgspec
 
 from ... import native
-from ..native_table import PLAIN_VALUES
+from ..columnar.native_table import PLAIN_VALUES
 from .codec import Draft
 
 code_lines: Final[Callable[..., Any] | None] = getattr(native.core, "code_lines", None)
 
 _DEPTH: Final = 4
 """The maximum depth of a plain value, including a record tag."""
-_FEW: Final = 4
+_PLAIN_LINES_MIN: Final = 4
 _LEFT_BYTES_MAX: Final = 1 << 15
 
 
@@ -30,7 +30,7 @@ class NativeLines(msgspec.Struct, frozen=True):
     """
 
     notation: Literal["json", "json-item", "edn", "log"]
-    answers: bool = False
+    has_result_field: bool = False
     is_ready: Callable[[], bool] = lambda: True
     count: Callable[[int, int], None] = lambda _lines, _events: None
 
@@ -48,13 +48,18 @@ class NativeLines(msgspec.Struct, frozen=True):
             lines = 0
             if self.is_ready():
                 size, lines, arrays, rows, errors = code_lines(
-                    text, (at, first), self.notation, self.answers, draft.failed_cas == "observe", draft.texts()
+                    text,
+                    (at, first),
+                    self.notation,
+                    self.has_result_field,
+                    draft.failed_cas == "observe",
+                    draft.texts(),
                 )
                 at, first, before = at + size, first + lines, len(draft)
                 if lines:
                     draft.add_coded(arrays, zip(rows, PLAIN_VALUES.decode(b"[%b]" % errors), strict=True))
                     self.count(lines, len(draft) - before)
-            least = min(2 * len(left), _LEFT_BYTES_MAX) if lines < _FEW else 0
+            least = min(2 * len(left), _LEFT_BYTES_MAX) if lines < _PLAIN_LINES_MIN else 0
             if left := text[at : text.find(b"\n", at + least) + 1 or None]:
                 yield first, left
                 at, first = at + len(left), first + left.count(b"\n")

@@ -9,32 +9,21 @@ from typing import Final, TypeVar
 from ..errors import MalformedHistory, no_such
 from ..event import Kind
 from ..sources import HEAD_BYTES, Source
-from . import (
-    edn_events,
-    etcd,
-    jepsen_json,
-    jepsen_log,
-    json_array,
-    jsonl,
-    kv_log,
-    logfmt,
-    logs,
-    porcupine,
-    records,
-    short,
-    spans,
-    table,
-)
+from . import edn_events, embedded_events, jsonl, short
 from .codec import Codec, Draft, Writer
+from .jepsen import jepsen_json, jepsen_log, kv_log
+from .json import json_array
+from .tables import csv_table, logfmt, records
+from .third_party import etcd, otlp, porcupine
 
 C = TypeVar("C", bound=Codec)
 
 CODECS: Final[Sequence[Codec]] = (
-    etcd, porcupine, spans, records, jepsen_json, jsonl, json_array, kv_log, edn_events, jepsen_log, table, logfmt, short,
+    etcd, porcupine, otlp, records, jepsen_json, jsonl, json_array, kv_log, edn_events, jepsen_log, csv_table, logfmt, short,
 )  # fmt: skip
 """The readable formats, in the order in which detection tries them."""
 
-WRITERS: Final[Sequence[Writer]] = (jsonl, json_array, edn_events, jepsen_json, table, short)
+WRITERS: Final[Sequence[Writer]] = (jsonl, json_array, edn_events, jepsen_json, csv_table, short)
 """The writable formats."""
 
 MINIMAL: Final = (
@@ -49,12 +38,12 @@ LONG_HEAD_BYTES: Final = 1 << 20
 _BANNER_BYTES: Final = 1 << 16
 """The maximum size of a banner before the history. Detection is retried at each of its lines."""
 
-_BEGINS: Final = str(Kind.INVOKE).encode()
-_FIRST_BYTES: Final = 500
+_INVOKE: Final = str(Kind.INVOKE).encode()
+_INVOKE_OFFSET_MAX: Final = 500
 """After a banner, the word `invoke` must occur within this many bytes of the start of the history."""
 
 
-def named(name: str, codecs: Sequence[C]) -> C:
+def find_format(name: str, codecs: Sequence[C]) -> C:
     """Return the format called `name`.
 
     Raises:
@@ -73,59 +62,63 @@ def recognise(source: Source, draft: Draft, codecs: Sequence[Codec] = CODECS) ->
         MalformedHistory: The file is empty or its format is unknown.
     """
     if not source.head().strip():
-        raise empty()
-    found = _recognised(source, codecs)
+        raise empty_file_error()
+    found = _detect(source, codecs)
     if len(codecs) == 1:
         return codecs[0]  # its reader reports any error
     head = source.head()
-    if draft.columns and found not in {porcupine, etcd, spans}:
-        is_logfmt = found is logfmt or logfmt.is_asked_for(head, draft.columns)
-        return records if head.lstrip()[:1] in {b"{", b"["} else logfmt if is_logfmt else table
+    if draft.columns and found not in {porcupine, etcd, otlp}:
+        is_logfmt = found is logfmt or logfmt.has_named_column(head, draft.columns)
+        return records if head.lstrip()[:1] in {b"{", b"["} else logfmt if is_logfmt else csv_table
     if found:
         return found
-    if records.tells_operations(head):
+    if records.has_operation_rows(head):
         return records  # its reader reports the missing column
     if head.lstrip().startswith(b"{"):
         return jsonl  # its reader reports the missing field
-    if found := _behind_a_banner(source, draft):
+    if found := _detect_after_banner(source, draft):
         return found
-    if table.looks_like_a_table(head):
-        return table
-    raise _unknown(head)
+    if csv_table.looks_like_a_table(head):
+        return csv_table
+    raise _unknown_format_error(head)
 
 
-def _recognised(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
+def _detect(source: Source, codecs: Sequence[Codec] = CODECS) -> Codec | None:
     """Detect the format of events that are bare, nested in an object, or embedded in log lines."""
-    if found := _first(codecs, source.head()):
+    if found := _first_match(codecs, source.head()):
         return found
     head = source.head(LONG_HEAD_BYTES)
-    if _BEGINS in head and (found := _inside(source, head, codecs)):
+    if _INVOKE in head and (found := _detect_embedded(source, head, codecs)):
         return found
-    if records in codecs and logs.is_log_of_rows(head):
-        source.rewrite(logs.row_in)
+    if records in codecs and embedded_events.is_log_of_rows(head):
+        source.rewrite(embedded_events.extract_row)
         return records
-    return logfmt if logfmt in codecs and logfmt.recognise(head) else None
+    return logfmt if logfmt in codecs and logfmt.recognize(head) else None
 
 
-def _inside(source: Source, head: bytes, codecs: Sequence[Codec]) -> Codec | None:
+def _detect_embedded(source: Source, head: bytes, codecs: Sequence[Codec]) -> Codec | None:
     """Detect the format of events that are nested in an object or embedded in log lines."""
-    if (at := json_array.list_in(head) or edn_events.list_in(head)) and (found := _first(codecs, head[at:])):
+    if (at := json_array.find_event_list(head) or edn_events.find_event_list(head)) and (
+        found := _first_match(codecs, head[at:])
+    ):
         source.skip(at)
         source.is_enclosed = True
         return found
-    if jepsen_log in codecs and jepsen_log.recognise(head):
+    if jepsen_log in codecs and jepsen_log.recognize(head):
         return jepsen_log
-    if logs.is_log(head) and (found := _first(codecs, b"".join(map(logs.event_in, head.splitlines(keepends=True))))):
-        source.rewrite(logs.event_in)
+    if embedded_events.is_log(head) and (
+        found := _first_match(codecs, b"".join(map(embedded_events.extract_event, head.splitlines(keepends=True))))
+    ):
+        source.rewrite(embedded_events.extract_event)
         return found
     return None
 
 
-def _first(codecs: Sequence[Codec], head: bytes) -> Codec | None:
-    return next((codec for codec in codecs if codec.recognise(head)), None)
+def _first_match(codecs: Sequence[Codec], head: bytes) -> Codec | None:
+    return next((codec for codec in codecs if codec.recognize(head)), None)
 
 
-def _behind_a_banner(source: Source, draft: Draft) -> Codec | None:
+def _detect_after_banner(source: Source, draft: Draft) -> Codec | None:
     """Detect the format of a history that follows unrelated lines, and skip those.
 
     Raises:
@@ -134,12 +127,12 @@ def _behind_a_banner(source: Source, draft: Draft) -> Codec | None:
     head = source.head(_BANNER_BYTES)
     for at in (match.end() for match in re.finditer(rb"\n(?=[^\S\n]*\S)", head)):
         rest = head[at : at + HEAD_BYTES]
-        if (_BEGINS in rest[:_FIRST_BYTES] or rest.startswith((b'{"', b"[{", b"[\n"))) and (
-            found := _first(CODECS, rest)
+        if (_INVOKE in rest[:_INVOKE_OFFSET_MAX] or rest.startswith((b'{"', b"[{", b"[\n"))) and (
+            found := _first_match(CODECS, rest)
         ):
             line = head.count(b"\n", 0, at) + 1
             message = f"not an event; the history starts on line {line}. Pass --lenient to skip the lines before it"
-            draft.leave_out(MalformedHistory(message, line=1))
+            draft.skip_or_raise(MalformedHistory(message, line=1))
             source.skip(at)
             return found
     return None
@@ -147,14 +140,14 @@ def _behind_a_banner(source: Source, draft: Draft) -> Codec | None:
 
 def is_history(source: Source) -> bool:
     """Return whether `source` starts like a history, and if so set it up for reading."""
-    return _recognised(source) is not None
+    return _detect(source) is not None
 
 
-def empty() -> MalformedHistory:
+def empty_file_error() -> MalformedHistory:
     return MalformedHistory("the file is empty", hint="A history has at least one line")
 
 
-def _unknown(head: bytes) -> MalformedHistory:
+def _unknown_format_error(head: bytes) -> MalformedHistory:
     return MalformedHistory(
         "unrecognized format" if _is_text(head) else "unrecognized format, and not UTF-8 text",
         hint=f"A history has at least two lines, such as {' and '.join(MINIMAL)}; see `upheld list formats`",

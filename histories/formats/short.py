@@ -5,26 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from ..columnar.pages import Paged
 from ..columns import KINDS, Columns
 from ..errors import MalformedHistory
 from ..event import NOTHING
+from ..event_notation import format_token, parse_event, render_extra
 from ..header import EMPTY_HEADER
-from ..pages import Paged
 from ..sources import Source
-from ..words import parse_event, render_extra, word
 from .codec import Draft
-from .fields import decode
 from .jsonl import add_header, decode_object, encode_header
-from .lines import read_lines
-from .short_lines import PlainLines
-from .spelling import optional, rest_of, spelt, time_after
+from .line_based.fields import decode
+from .line_based.reader import read_lines
+from .line_based.writer import format_lines, optional_field, time_field, trailing_fields
+from .short_fast_path import PlainLines
 
 NAME = "short"
 
 _HEADER: Final = b"# "
 
 
-def recognise(head: bytes) -> bool:
+def recognize(head: bytes) -> bool:
     """Return whether the first line that is not a comment is an event."""
     for line in head.split(b"\n"):
         try:
@@ -54,19 +54,19 @@ def write(history: Paged) -> Iterator[bytes]:
 def _lines(columns: Columns) -> Iterator[bytes]:
     def rest(index: int) -> str:
         error = columns.errors.get(index)
-        text = "" if error is None else f" error={word(error)}"
+        text = "" if error is None else f" error={format_token(error)}"
         return text + render_extra(columns.extras.get(index, NOTHING))
 
-    return spelt(
-        (columns.process, lambda code: word(columns.processes[code])),
+    return format_lines(
+        (columns.process, lambda code: format_token(columns.processes[code])),
         (columns.kind, lambda code: f" {KINDS[code]} "),
-        (columns.action, lambda code: word(columns.actions[code])),
-        (columns.key, optional(" ", columns.values, lambda key: f"{word(key)}:")),
-        (columns.value, optional(" ", columns.values, word)),
-        (columns.time, time_after(" time=")),
-        (columns.node, optional(" node=", columns.nodes, word)),
-        (columns.session, optional(" session=", columns.sessions, word)),
-        rest_of(columns, "\n", rest),
+        (columns.action, lambda code: format_token(columns.actions[code])),
+        (columns.key, optional_field(" ", columns.values, lambda key: f"{format_token(key)}:")),
+        (columns.value, optional_field(" ", columns.values, format_token)),
+        (columns.time, time_field(" time=")),
+        (columns.node, optional_field(" node=", columns.nodes, format_token)),
+        (columns.session, optional_field(" session=", columns.sessions, format_token)),
+        trailing_fields(columns, "\n", rest),
     )
 
 

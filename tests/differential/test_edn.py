@@ -8,7 +8,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from upheld import native
-from upheld.histories.formats.edn import EdnReader
+from upheld.histories.formats.parsing.edn import EdnReader
 from upheld.histories.values import freeze, same
 
 pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is not there")

@@ -7,10 +7,17 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from unittest.mock import patch
 
-from upheld.histories import long_draft, sorting, sources, unpacking
+from upheld.histories import sources
+from upheld.histories.columnar import external_sort as sorting
 from upheld.histories.errors import UpheldError
-from upheld.histories.formats import etcd, operations, record_parts, spans, table
 from upheld.histories.formats import registry as formats
+from upheld.histories.formats.tables import csv_table as table
+from upheld.histories.formats.tables import operation_sink as operations
+from upheld.histories.formats.tables import record_table as record_parts
+from upheld.histories.formats.third_party import etcd
+from upheld.histories.formats.third_party import otlp as spans
+from upheld.histories.io import decompression as unpacking
+from upheld.histories.loading import spilling as long_draft
 
 
 @contextmanager

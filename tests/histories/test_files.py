@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
-from upheld.histories import unpacking
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Kind
 from upheld.histories.files import read_history, read_trace, write_history
 from upheld.histories.folders import find_histories
 from upheld.histories.history import Header
+from upheld.histories.io import decompression as unpacking
 from upheld.histories.notation import parse, render
 from upheld.histories.sources import Limits
 

@@ -12,7 +12,7 @@ from upheld.histories.errors import MalformedHistory
 from upheld.histories.event import MISSING, Kind
 from upheld.histories.files import read_history
 from upheld.histories.folders import find_histories
-from upheld.histories.formats.edn import parse_edn
+from upheld.histories.formats.parsing.edn import parse_edn
 from upheld.histories.history import History
 from upheld.histories.notation import parse, render
 from upheld.histories.values import Map, Value

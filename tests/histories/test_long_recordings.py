@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from long_files import few_at_once, outcome
 
 from upheld.histories.files import convert_history, write_history
-from upheld.histories.formats import table_clocks
+from upheld.histories.formats.tables import time_columns as table_clocks
 from upheld.histories.reading import ReadingOptions
 
 Row = dict[str, Any]

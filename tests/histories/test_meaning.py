@@ -10,7 +10,7 @@ from upheld.checkers.assess import check_linearizability
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.files import read_history
-from upheld.histories.history import BACKWARDS, Header
+from upheld.histories.history import BACKWARD_TIMES_NOTE, Header
 from upheld.histories.notation import parse
 from upheld.specs.objects.cas_register import CasRegister
 from upheld.specs.objects.register import Register
@@ -38,7 +38,7 @@ def test_real_time_order_is_the_order_of_lines_whatever_the_times_say() -> None:
 
 def test_a_time_that_goes_back_is_a_note_and_no_error() -> None:
     history = parse("0 invoke write 1 time=9\n0 ok write time=5")
-    assert history.remarks == (BACKWARDS,)
+    assert history.remarks == (BACKWARD_TIMES_NOTE,)
     assert len(history.operations) == 1
 
 

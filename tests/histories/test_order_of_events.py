@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from upheld.histories.files import read_history
-from upheld.histories.history import BACKWARDS
+from upheld.histories.history import BACKWARD_TIMES_NOTE
 from upheld.histories.notation import render
 
 EDN = """{:index 10, :type :invoke, :process 0, :f :write, :value 1}
@@ -68,7 +68,7 @@ def test_indices_that_several_events_share_say_nothing(tmp_path: Path) -> None:
 
 
 def test_times_that_go_back_recommend_to_order_by_time(tmp_path: Path) -> None:
-    assert read_history(file(tmp_path, LOGS)).remarks == (BACKWARDS,)
+    assert read_history(file(tmp_path, LOGS)).remarks == (BACKWARD_TIMES_NOTE,)
 
 
 def test_joined_logs_are_ordered_by_time_when_somebody_says_so(tmp_path: Path) -> None:

@@ -18,11 +18,14 @@ from upheld.histories import sources
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import MISSING, Event, Kind
 from upheld.histories.files import read_history, read_trace
-from upheld.histories.formats import edn_events, jepsen_json, json_array, jsonl, lines, native_lines, short
+from upheld.histories.formats import edn_events, jsonl, native_lines, short
 from upheld.histories.formats.codec import Codec, Draft, Writer
+from upheld.histories.formats.jepsen import jepsen_json
+from upheld.histories.formats.json import json_array
 from upheld.histories.formats.jsonl import encode_event
+from upheld.histories.formats.line_based import reader as lines
 from upheld.histories.formats.registry import CODECS
-from upheld.histories.formats.short_lines import PlainLines
+from upheld.histories.formats.short_fast_path import PlainLines
 from upheld.histories.history import History
 from upheld.histories.notation import parse
 from upheld.histories.sources import DEFAULT_LIMITS, Limits, open_source
@@ -211,7 +214,7 @@ def test_lines_read_at_once_say_what_they_say_one_by_one(
         draft = Draft(limits)
         with open_source(path, limits) as source:
             codec.read(source, draft)
-        history = History(draft.told(), header=draft.header, path="", lines=draft.lines)
+        history = History(draft.finish(), header=draft.header, path="", lines=draft.lines)
         return history, tuple(history.lines)
 
     found = read_or_refused(read)
@@ -233,7 +236,7 @@ def test_a_plain_line_of_the_notation_says_what_it_says_among_others(begin: str,
     line = f"{begin} {rest}"
     draft = Draft(DEFAULT_LIMITS)
     if PlainLines().add([line.encode()], 1, draft):
-        assert History(draft.told(), header=draft.header) == parse(line)
+        assert History(draft.finish(), header=draft.header) == parse(line)
 
 
 @pytest.mark.parametrize(("codec", "at_once"), [(json_array, "add_json_lines"), (jepsen_json, "add_jepsen_lines")])
@@ -260,7 +263,7 @@ def test_an_array_read_many_lines_at_once_says_what_it_says_one_by_one(
         draft = Draft(DEFAULT_LIMITS)
         with open_source(path) as source:
             codec.read(source, draft)
-        history = History(draft.told(), header=draft.header, path="", lines=draft.lines)
+        history = History(draft.finish(), header=draft.header, path="", lines=draft.lines)
         return history, tuple(history.lines)
 
     with patch.object(sources, "PIECE_BYTES", piece_bytes):

@@ -20,7 +20,7 @@ import pytest
 from upheld.histories.errors import UsageError
 from upheld.histories.event import MISSING, Kind
 from upheld.histories.files import read_history
-from upheld.histories.history import BACKWARDS, Header, History
+from upheld.histories.history import BACKWARD_TIMES_NOTE, Header, History
 from upheld.histories.notation import render
 from upheld.histories.open_operation import OpenOperation
 from upheld.histories.recorder import Recorder, record
@@ -333,7 +333,7 @@ def several(recorder: Recorder, process: int, count: int = 50) -> None:
 
 
 def is_whole(history: History, processes: int, count: int = 50) -> None:
-    assert history.remarks in {(), (BACKWARDS,)}
+    assert history.remarks in {(), (BACKWARD_TIMES_NOTE,)}
     assert len(history.operations) == processes * count
     for process in range(processes):
         mine = [operation.argument for operation in history.operations if operation.process == process]

@@ -13,12 +13,13 @@ from hypothesis import strategies as st
 
 from upheld.histories.errors import UsageError
 from upheld.histories.event import Event, Kind
+from upheld.histories.event_notation import render_event
 from upheld.histories.files import read_history, write_history
-from upheld.histories.formats import json_array, jsonl, short
+from upheld.histories.formats import jsonl, short
+from upheld.histories.formats.json import json_array
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 from upheld.histories.values import Map
-from upheld.histories.words import render_event
 from upheld.testing.strategies import events
 
 HISTORY = parse("0 invoke write 7\n0 ok write")

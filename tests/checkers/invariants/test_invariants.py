@@ -7,7 +7,7 @@ from importlib import import_module
 import pytest
 
 from upheld.checkers.invariants import INVARIANTS
-from upheld.checkers.invariants.invariant import QUOTED_MAX, REDUCED_MAX
+from upheld.checkers.invariants.invariant import QUOTED_MAX, SHRINK_OPERATIONS_MAX
 from upheld.checkers.verdict import Refuted, Undecided
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
@@ -72,11 +72,11 @@ def test_where_clocks_are_apart_only_rules_without_time_are_judged(name: str) ->
 
 
 def test_a_long_story_quotes_the_first_operations_and_the_last() -> None:
-    adds = "0 invoke add 10\n0 ok add\n" * (REDUCED_MAX + 1)
-    verdict = INVARIANTS["counter"]().check(parse(f"{adds}1 invoke read\n1 ok read {10 * REDUCED_MAX}\n"))
+    adds = "0 invoke add 10\n0 ok add\n" * (SHRINK_OPERATIONS_MAX + 1)
+    verdict = INVARIANTS["counter"]().check(parse(f"{adds}1 invoke read\n1 ok read {10 * SHRINK_OPERATIONS_MAX}\n"))
     assert isinstance(verdict, Refuted)
-    assert len(verdict.anomaly.operations) == REDUCED_MAX + 2
+    assert len(verdict.anomaly.operations) == SHRINK_OPERATIONS_MAX + 2
     assert len(verdict.anomaly.story) == QUOTED_MAX + 3
-    assert f"  and {REDUCED_MAX + 2 - QUOTED_MAX} more" in verdict.anomaly.story
+    assert f"  and {SHRINK_OPERATIONS_MAX + 2 - QUOTED_MAX} more" in verdict.anomaly.story
     assert verdict.anomaly.history is not None
     assert isinstance(INVARIANTS["counter"]().check(verdict.anomaly.history), Refuted)

@@ -1,0 +1,87 @@
+"""A value table shared with the Rust core, which stores values as JSON text. Objects are decoded on demand."""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Sequence
+from typing import Any, Final, TypeAlias
+from unicodedata import normalize
+
+import msgspec
+import numpy as np
+import numpy.typing as npt
+
+from ... import native
+from ..columns import ABSENT, StringTable, Table
+from ..values import Map, Value, to_json
+
+Scalar: TypeAlias = int | str | bool | None
+PlainValue: TypeAlias = Scalar | tuple[Scalar | tuple[Scalar | tuple[Scalar, ...], ...], ...]
+"""A value nested no deeper than a transaction that reads lists."""
+
+PLAIN_VALUES: Final[msgspec.json.Decoder[list[Any]]] = msgspec.json.Decoder(list[PlainValue | dict[str, Scalar]])
+
+
+class NativeTable:
+    """Continues a `Table` in the Rust core, and assigns the same codes that the `Table` would.
+
+    Attributes:
+        texts: All values, stored in the Rust core.
+        given: The values that Python added first, by code. They need not be a `PlainValue`.
+    """
+
+    def __init__(self, table: Table) -> None:
+        assert native.core is not None
+        self.texts = native.core.Texts()
+        self.given: dict[int, Value] = {}
+        self._names: dict[frozenset[str], tuple[str, ...]] = {}
+        self._own, self._codes = table, array("i", [ABSENT])  # maps each code of `table`, from ABSENT up, to ours
+        self._sync()
+
+    def code(self, value: Any) -> int:
+        """Return the code of `value`, assigning one if it is new."""
+        place = self._own.code(value) + 1
+        if place == len(self._codes):
+            self._sync()
+        return self._codes[place]
+
+    def codes(self, values: Sequence[Any]) -> npt.NDArray[np.int32]:
+        """Return the codes of `values`, assigning codes to new ones."""
+        places = self._own.codes(values) + 1
+        self._sync()
+        return np.frombuffer(self._codes, dtype=np.int32)[places]
+
+    @property
+    def values(self) -> list[Any]:
+        """All values, decoded."""
+        return self.take(np.arange(len(self.texts)))
+
+    def take(self, codes: npt.NDArray[np.int64]) -> list[Any]:
+        """Return the decoded values of `codes`."""
+        is_given = np.zeros(len(self.texts), dtype=np.bool_)
+        is_given[[*self.given]] = True
+        text = self.texts.array(np.where(is_given[codes], ABSENT, codes))
+        values: list[Any] = PLAIN_VALUES.decode(text)
+        if b"{" in text:
+            values = [Map(each) if type(each) is dict else each for each in values]
+        places = np.flatnonzero(is_given[codes])
+        for place, code in zip(places.tolist(), codes[places].tolist(), strict=True):
+            values[place] = self.given[code]
+        return values
+
+    def _canonical(self, value: Any) -> Any:
+        """Normalize `value` so that equal values have equal JSON: a map uses the key order of the first map with its keys."""
+        if type(value) is not Map:
+            return normalize("NFC", value) if isinstance(self._own, StringTable) else value
+        if (names := frozenset(value)) not in self._names:
+            self._names[names] = tuple(value)
+            self.texts.know("".join(map(to_json, value)))
+        return Map({name: value[name] for name in self._names[names]})
+
+    def _sync(self) -> None:
+        for value in self._own.values[len(self._codes) - 1 :]:
+            new = len(self.texts)
+            code = self.texts.code(to_json(self._canonical(value)))
+            self._codes.append(code)
+            if code == new:
+                self.given[code] = value

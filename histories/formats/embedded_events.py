@@ -1,0 +1,142 @@
+r"""Extraction of events from log lines, by removing the logger's timestamp, level, name and quoting.
+
+2026-03-01T10:00:00.100Z INFO {"process":0,"type":"invoke","f":"write","value":7}
+client-1  | 0 invoke write 7
+{"level":"info","msg":"{\"process\":0,\"type\":\"ok\",\"f\":\"write\"}"}
+INFO:root:{'process': 0, 'type': 'invoke', 'f': 'read', 'value': None}
+"""
+
+from __future__ import annotations
+
+import re
+from ast import literal_eval
+from collections.abc import Callable, Iterator
+from typing import Any, Final, TypeAlias
+
+import msgspec
+
+from ..event import Kind
+from ..values import to_json
+from .tables.records import may_be_row
+
+Finder: TypeAlias = Callable[[str], str | None]
+"""Returns the relevant part of a line, or None."""
+
+_KINDS: Final = "|".join(Kind)
+_PROCESS: Final = r"""(?:["']process\\?["']\s*:|:process\s)"""
+_NEAREST: Final = re.compile(rf"\{{(?=[^{{}}]*{_PROCESS})")
+_FIRST: Final = re.compile(r"""\{(?=\s*(?:\\?["']|:))""")
+"""The start of an event in JSON, EDN or Python syntax, possibly quoted. Nested maps may precede its process field."""
+_SHORT_EVENT: Final = re.compile(
+    rf"""(?:^|(?<=[\s|>\]])|(?<=[A-Za-z_]:))(?::?[A-Za-z][\w.-]*|\d+)\s+
+        :?(?:{_KINDS})\s+(?!:?(?:{_KINDS})\s):?[A-Za-z][^\s,()\[\]{{}}]*(?=\s|$)""",
+    re.VERBOSE,
+)
+"""The start of an event in the short notation, such as `0 invoke write 7`."""
+_LOG_PREFIX: Final = re.compile(r"\d:\d\d|\b(?:TRACE|DEBUG|INFO|NOTICE|WARN|ERROR)|\s\|\s|\bmsg=", re.IGNORECASE)
+"""Text that precedes an event in a log, but not in a document that merely quotes one."""
+_EVENT: Final = frozenset({"process", "type", "f"})
+_LOG_FIELDS: Final = frozenset({"level", "severity", "msg", "message", "logger", "log"})
+"""Field names that identify an object as a JSON log record."""
+_WRAPPERS_MAX: Final = 4
+"""The maximum number of wrappers removed. A container's log may wrap a program's log, whose message holds the event."""
+
+
+def extract_event(line: bytes) -> bytes:
+    """Return the event in a log line with its newline, or only the newline if there is no event.
+
+    A line with neither an event nor a newline is returned unchanged, because it may be truncated.
+    """
+    return _extract(_event, line)
+
+
+def extract_row(line: bytes) -> bytes:
+    """Like `extract_event`, but for a JSON object that is a table row (see `tables.records`)."""
+    return _extract(_row, line)
+
+
+def _extract(find: Finder, line: bytes) -> bytes:
+    found = find(line.decode(errors="surrogateescape").rstrip("\r\n"))
+    if not line.endswith(b"\n"):
+        return line if found is None else found.encode(errors="surrogateescape")
+    return (found or "").encode(errors="surrogateescape") + b"\n"
+
+
+def is_log(head: bytes) -> bool:
+    """Return whether the first event in `head` follows a logger's prefix or is inside a log message."""
+    return _is_log(_event, head)
+
+
+def is_log_of_rows(head: bytes) -> bool:
+    """Like `is_log`, but for the rows that `extract_row` finds."""
+    return _is_log(_row, head)
+
+
+def _is_log(find: Finder, head: bytes) -> bool:
+    others = False
+    for line in head.decode(errors="replace").split("\n"):
+        if found := find(line.rstrip("\r")):
+            before = line.partition(found[:9])[0]
+            is_inside = not line.strip().startswith(found)
+            return others or (is_inside and (line.startswith("{") or _LOG_PREFIX.search(before) is not None))
+        decoded = _try_decode(line) if line.startswith("{") else None
+        others = others or (isinstance(decoded, dict) and not _LOG_FIELDS.isdisjoint(decoded))
+    return False
+
+
+def _event(text: str) -> str | None:
+    return _unwrap(text, _WRAPPERS_MAX)
+
+
+def _row(text: str) -> str | None:
+    """Return the JSON object in `text` if it describes an operation or event."""
+    found = text[text.find("{") : text.rfind("}") + 1]
+    decoded = _try_decode(found) if found else None
+    return found if isinstance(decoded, dict) and may_be_row(decoded) else None
+
+
+def _unwrap(text: str, depth: int) -> str | None:
+    """Return the event in `text`, or None."""
+    if text.lstrip().startswith("{") and (decoded := _try_decode(text)) is not None:
+        return text.strip() if decoded.keys() >= _EVENT else next(_events(decoded, depth), None)
+    if "process" in text and (match := _NEAREST.search(text) or _FIRST.search(text)):
+        return _unquote(text[match.start() :])
+    if match := _SHORT_EVENT.search(text):
+        return text[match.start() :]
+    return None
+
+
+def _unquote(text: str) -> str:
+    """Return the event at the start of `text`, undoing string quoting or Python's `repr`."""
+    if text.startswith('{\\"') and (end := text.rfind('"')) > 0:
+        unquoted = _try_decode(f'"{text[:end]}"')
+        return unquoted if isinstance(unquoted, str) else text
+    text = text[: text.rfind("}") + 1] or text
+    if text.startswith("{'"):
+        try:
+            return msgspec.json.encode(literal_eval(text)).decode()
+        except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
+            return text
+    return text
+
+
+def _events(decoded: Any, depth: int) -> Iterator[str]:
+    """Yield the events found in the fields of a decoded object."""
+    if depth == 0:
+        return
+    if isinstance(decoded, str):
+        if found := _unwrap(decoded.rstrip("\r\n"), depth - 1):
+            yield found.replace("\n", " ")
+    elif isinstance(decoded, dict):
+        if decoded.keys() >= _EVENT:
+            yield to_json(decoded)
+        else:
+            for inner in decoded.values():
+                yield from _events(inner, depth - 1)
+
+
+def _try_decode(text: str) -> Any:
+    try:
+        return msgspec.json.decode(text)
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        return None

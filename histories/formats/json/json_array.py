@@ -1,0 +1,215 @@
+"""A JSON array of events with the same fields as JSON Lines. The first object may be a header.
+
+[
+{"process":0,"type":"invoke","f":"write","value":7},
+{"process":0,"type":"ok","f":"write"}
+]
+
+The array may be a field of a larger object: `{"run":3,"events":[...]}`.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from io import BytesIO
+from typing import Any, Final, TypeAlias
+
+from ...columnar.pages import Paged
+from ...errors import MalformedHistory
+from ...sources import PIECE_BYTES, Source
+from .. import jsonl
+from ..codec import Draft
+from ..jsonl import add_object, decode_object
+from ..line_based.fields import abbreviate, decode_lines
+from ..line_based.reader import BulkParser, read_parts
+from ..native_lines import NativeLines
+from .fast_path import add_json_lines
+
+NAME = "json"
+
+_BEGINS: Final = re.compile(rb"\s*\[\s*\{\s*[\"}]")
+LIST: Final = re.compile(rb'"\s*:\s*(?=\[\s*\{)')
+"""The end of an object key whose value is an array of objects."""
+_BETWEEN: Final = re.compile(r"[\s,]*")
+_NEXT: Final = b",\n"
+_JSON: Final = json.JSONDecoder()
+
+Add: TypeAlias = Callable[[dict[str, Any], int, Draft], None]
+
+
+def recognize(head: bytes) -> bool:
+    """Return whether `head` starts with an array of objects."""
+    return _BEGINS.match(head) is not None
+
+
+def find_event_list(head: bytes) -> int:
+    """Return the offset of an array of events inside the object that `head` starts, or 0 if there is none."""
+    text = head.decode("latin-1")  # one character per byte preserves offsets; non-ASCII text is irrelevant here
+    for match in LIST.finditer(head) if text.lstrip().startswith("{") else ():
+        try:
+            first, _ = _JSON.raw_decode(text, text.index("{", match.end()))
+        except (ValueError, RecursionError):
+            continue
+        if {"process", "type", "f"} <= first.keys() or "upheld" in first:
+            return match.end()
+    return 0
+
+
+def read(source: Source, draft: Draft) -> None:
+    read_array(source, draft, add_object, add_json_lines)
+
+
+def write(history: Paged) -> Iterator[bytes]:
+    """Yield an array of the header and the events, one per line."""
+    return array_of(jsonl.write(history))
+
+
+def array_of(lines: Iterable[bytes]) -> Iterator[bytes]:
+    """Wrap batches of JSON lines in an array."""
+    before = b"[\n"
+    for objects in lines:
+        yield before + objects[:-1].replace(b"\n", _NEXT)
+        before = _NEXT
+    yield b"\n]\n"
+
+
+def read_array(source: Source, draft: Draft, add: Add, at_once: BulkParser, *, has_result_field: bool = False) -> None:
+    """Add each object of one array, with any line layout. Objects that have a line each are added in bulk.
+
+    Raises:
+        MalformedHistory: The file is not an array of objects, or an object is malformed and reading is not lenient.
+    """
+    array = _ArrayReader(draft, add, at_once, line=source.number + 1, is_enclosed=source.is_enclosed)
+
+    def one_by_one(lines: Sequence[bytes], first: int, _: Draft) -> None:
+        text = list[str]()
+        try:
+            text.extend(decode_lines([line], number) for number, line in enumerate(lines, first))
+        except MalformedHistory:
+            array.take("".join(text), is_last=True)  # report errors on earlier lines first
+            raise
+        array.take("".join(text))
+
+    natively = NativeLines("json-item", has_result_field, array.is_between, array.count)
+    for piece in source.pieces():
+        for first, left in natively.read(piece, source.number, draft):
+            read_parts(BytesIO(left).readlines(), first, draft, array.take_lines, one_by_one)
+    array.end()
+
+
+class _ArrayReader:
+    """An incremental reader of a JSON array.
+
+    An incomplete object is buffered, and parsed again when the buffer has doubled in size.
+    """
+
+    def __init__(self, draft: Draft, add: Add, at_once: BulkParser, *, line: int, is_enclosed: bool) -> None:
+        self._draft, self._add, self._at_once, self._is_enclosed = draft, add, at_once, is_enclosed
+        self._text, self._line, self._event = "", line, 0
+        self._more: list[str] = []
+        self._size, self._wanted = 0, 0
+        self._is_open, self._is_closed = False, False
+
+    def take_lines(self, lines: Sequence[bytes], first: int, draft: Draft) -> bool:
+        """Try to add these lines in bulk, which requires one plain event per line. Return whether they were added."""
+        *objects, rest = b"".join(lines).split(_NEXT)
+        if not self.is_between() or rest or len(objects) != len(lines) or not self._at_once(objects, first, draft):
+            return False
+        self.count(len(lines), len(lines))
+        return True
+
+    def is_between(self) -> bool:
+        """Return whether the reader is between two elements of the array."""
+        return self._is_open and not self._is_closed and not self._size
+
+    def count(self, lines: int, events: int) -> None:
+        """Advance past the lines and events that the fast path has read."""
+        self._line += lines
+        self._event += events
+
+    def take(self, piece: str, *, is_last: bool = False) -> None:
+        """Add the objects that end in `piece`."""
+        self._more.append(piece)
+        self._size += len(piece)
+        if self._size > self._draft.limits.line_bytes_max + PIECE_BYTES:
+            raise self._draft.limits.exceeded("line_bytes_max", "an event has more bytes", line=self._line)
+        if is_last or self._size >= self._wanted:
+            self._read()
+
+    def _read(self) -> None:
+        self._text = "".join((self._text, *self._more))
+        self._more.clear()
+        at = 0
+        while (end := self._end_of_next(at)) > at:
+            at = end
+        self._text = self._text[at:]
+        self._size = len(self._text)
+        self._wanted = 2 * self._size
+
+    def end(self) -> None:
+        """Finish reading. An unclosed array or object is an error, or is skipped if reading is lenient."""
+        self._read()
+        if self._text:
+            self._event += 1
+            self._skip_or_raise(_syntax_error(self._text))
+        elif not self._is_closed:
+            self._skip_or_raise(MalformedHistory("the array is not closed", hint="The writer was probably interrupted"))
+
+    def _end_of_next(self, at: int) -> int:
+        """Consume whitespace, a bracket or an object (which is added) at offset `at`, and return the offset after it."""
+        if self._is_closed and self._is_enclosed:
+            return self._outside(at)
+        begin = self._skip(at)
+        sign = self._text[begin : begin + 1]
+        if not sign:
+            return begin
+        if sign == "[" and not self._is_open:
+            self._is_open = True
+            return begin + 1
+        if sign == "]" and self._is_open and not self._is_closed:
+            self._is_closed = True
+            return begin + 1
+        if sign != "{" or not self._is_open or self._is_closed:
+            raise _syntax_error(self._text[begin:].partition("\n")[0]).located(line=self._line, event=self._event + 1)
+        try:
+            _, end = _JSON.raw_decode(self._text, begin)
+        except (ValueError, RecursionError):
+            return begin
+        self._object(self._text[begin:end])
+        self._line += self._text.count("\n", begin, end)
+        return end
+
+    def _outside(self, at: int) -> int:
+        """Skip the rest of the object that encloses the array."""
+        if find_event_list(b"{" + self._text[at:].encode()):
+            raise MalformedHistory(
+                "found a second list of events", line=self._line, hint="Put each list in its own file"
+            )
+        return len(self._text)
+
+    def _skip(self, at: int) -> int:
+        match = _BETWEEN.match(self._text, at)
+        assert match is not None, "the pattern matches the empty string"
+        self._line += match[0].count("\n")
+        return match.end()
+
+    def _object(self, text: str) -> None:
+        self._event += 1
+        try:
+            self._add(decode_object(text.encode()), self._line, self._draft)
+        except MalformedHistory as problem:
+            self._skip_or_raise(problem)
+
+    def _skip_or_raise(self, problem: MalformedHistory) -> None:
+        self._draft.skip_or_raise(problem.located(line=self._line, event=self._event or None))
+
+
+def _syntax_error(text: str) -> MalformedHistory:
+    """Return the error for `text`, which was found where an object was expected."""
+    try:
+        decode_object(text.encode())
+    except MalformedHistory as problem:
+        return problem
+    return MalformedHistory(f"unexpected {abbreviate(text)}", hint="The file must be one array of objects")

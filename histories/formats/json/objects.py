@@ -1,0 +1,141 @@
+"""Reading a sequence of JSON objects: one per line, concatenated with any line layout, or in one array."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any, Final
+
+from ...errors import MalformedHistory
+from ...sources import HEAD_BYTES, Source
+from ..codec import Draft
+from ..jsonl import decode_object
+from ..line_based.fields import abbreviate, decode_lines
+
+_JSON: Final = json.JSONDecoder()
+_BETWEEN: Final = re.compile(r"[\s,]*")
+_WORD_MAX: Final = 64
+"""A syntax error this close to the end of the buffer may be a token that continues in the next chunk."""
+_TRUNCATION_HINT: Final = "The writer was probably interrupted; pass --lenient to skip the object"
+
+
+def first_object(head: bytes) -> dict[str, Any]:
+    """Return the first object in `head`, or an empty dict if there is no complete one."""
+    text = head.decode(errors="replace").lstrip().removeprefix("[").lstrip()
+    try:
+        value = _JSON.raw_decode(text)[0]
+    except (ValueError, RecursionError):
+        return {}
+    return value if isinstance(value, dict) else {}
+
+
+def read_objects(source: Source, draft: Draft) -> Iterator[tuple[int, dict[str, Any]]]:
+    """Yield each object with its first line number. A malformed one raises, or is skipped if reading is lenient."""
+    if _is_object(_first_line(source)):
+        for first, lines in source.batches():
+            yield from _one_per_line(source, draft, first, lines)
+    else:
+        yield from _ObjectStream(source, draft)
+
+
+def _first_line(source: Source) -> bytes:
+    """Return the whole first line if it may be an object, or else its start."""
+    size, head = HEAD_BYTES, source.head()
+    while len(head) == size <= source.limits.line_bytes_max and b"\n" not in head and head.lstrip()[:1] == b"{":
+        size *= 8
+        head = source.head(size)
+    return head.partition(b"\n")[0]
+
+
+def _is_object(line: bytes) -> bool:
+    try:
+        decode_object(line)
+    except MalformedHistory:
+        return False
+    return True
+
+
+def _one_per_line(source: Source, draft: Draft, first: int, lines: list[bytes]) -> Iterator[tuple[int, dict[str, Any]]]:
+    for number, line in enumerate(lines, first):
+        if not line or line.isspace():
+            continue
+        try:
+            yield number, decode_object(line)
+        except MalformedHistory as problem:
+            is_truncated = number == source.number and not source.complete
+            draft.skip_or_raise(_truncation_error(number) if is_truncated else problem.located(line=number))
+
+
+class _ObjectStream:
+    """An iterator over JSON objects with any line layout, optionally inside an array."""
+
+    def __init__(self, source: Source, draft: Draft) -> None:
+        self._source, self._draft, self._pieces = source, draft, source.pieces()
+        self._text, self._at, self._line = "", 0, source.number + 1
+
+    def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
+        self._skip()
+        self._at += self._text.startswith("[", self._at)
+        while self._skip() and self._text[self._at] != "]":
+            line = self._line
+            try:
+                value = self._next()
+            except MalformedHistory as problem:
+                self._draft.skip_or_raise(problem)
+                return
+            if isinstance(value, dict):
+                yield line, value
+            else:
+                self._draft.skip_or_raise(MalformedHistory(f"expected an object, got {abbreviate(value)}", line=line))
+
+    def _skip(self) -> bool:
+        """Skip separators, and return whether any text follows."""
+        while True:
+            match = _BETWEEN.match(self._text, self._at)
+            assert match is not None, "the pattern matches the empty string"
+            self._go_to(match.end())
+            if self._at < len(self._text) or not self._read_on():
+                return self._at < len(self._text)
+
+    def _next(self) -> Any:
+        """Parse the value at the current position."""
+        while True:
+            try:
+                value, end = _JSON.raw_decode(self._text, self._at)
+            except RecursionError as error:
+                raise MalformedHistory("a value is nested far too deeply", line=self._line) from error
+            except json.JSONDecodeError as error:
+                is_truncated = error.msg.startswith("Unterminated") or not self._text[error.pos :].strip()
+                if (is_truncated or len(self._text) - error.pos < _WORD_MAX) and self._read_on():
+                    continue
+                self._go_to(error.pos)
+                raise (
+                    _truncation_error(self._line)
+                    if is_truncated
+                    else MalformedHistory(f"not JSON: {error.msg}", line=self._line)
+                ) from error
+            except ValueError as error:
+                raise MalformedHistory("a number has far too many digits", line=self._line) from error
+            self._go_to(end)
+            return value
+
+    def _go_to(self, place: int) -> None:
+        self._line += self._text.count("\n", self._at, place)
+        self._at = place
+
+    def _read_on(self) -> bool:
+        """Read until the buffer has at least doubled, and return whether there was more input."""
+        self._text, self._at = self._text[self._at :], 0
+        more, size = [self._text], 0
+        for piece in self._pieces:
+            more.append(decode_lines(piece.split(b"\n"), self._source.number))
+            size += len(piece)
+            if size >= len(self._text):
+                break
+        self._text = "".join(more)
+        return size > 0
+
+
+def _truncation_error(line: int) -> MalformedHistory:
+    return MalformedHistory("the last object is truncated", line=line, hint=_TRUNCATION_HINT)

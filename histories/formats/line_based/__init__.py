@@ -1,0 +1,1 @@
+"""Code shared by the formats with one event per line: field validation, the reading loop and the line writer."""

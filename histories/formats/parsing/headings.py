@@ -1,0 +1,231 @@
+"""Inference of each column's role from its name: `client`, `Worker` and `thread_id` all mean the process.
+
+Matching ignores case and word separators (`startTime`, `Start Time`, `start_time`). A time column may end in its unit
+(`start_ms`). The user can assign other names with `--columns process=machine,action=verb`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Final
+
+from ...errors import MalformedHistory, UsageError
+
+_NAMES_BY_ROLE: Final[Mapping[str, tuple[str, ...]]] = {
+    "start": (
+        "start", "begin", "began", "begun", "started", "invoked", "invocation", "invoke", "call", "called", "start time",
+        "begin time", "call time", "invoke time", "invocation time", "started at", "invoked at", "called at", "begun at",
+    ),
+    "end": (
+        "end", "finish", "finished", "ended", "return", "returned", "completed", "completion", "complete", "stop", "end time",
+        "finish time", "return time", "completion time", "ended at", "finished at", "returned at",
+        "completed at",
+    ),
+    "duration": ("duration", "latency", "elapsed", "took", "response time", "elapsed time"),
+    "process": (
+        "process", "client", "worker", "thread", "process id", "client id", "worker id", "thread id", "thread name", "pid",
+        "client name", "worker name", "goroutine", "session", "session id", "connection", "user",
+    ),
+    "type": ("type", "kind", "event", "event type", "phase"),
+    "action": (
+        "f", "action", "op", "operation", "method", "verb", "command", "function", "cmd", "op type", "operation type",
+        "operation name", "db operation name", "db operation", "rpc method", "request", "type", "kind", "name",
+    ),
+    "key": ("key", "k", "object", "register", "item", "cell"),
+    "value": (
+        "value", "argument", "arg", "args", "arguments", "input", "val", "v", "written", "new value", "write value", "payload", "new",
+    ),
+    "expected": ("expected", "expected value", "old", "old value", "compare", "compare value", "current", "current value"),
+    "result": ("result", "response", "output", "answer", "reply", "returned value", "return value", "read value", "ret"),
+    "status": ("status", "outcome", "state", "success", "ok", "succeeded", "status code", "code"),
+    "error": ("error", "err", "exception", "error message", "error type", "reason", "failure"),
+    "time": ("time", "timestamp", "ts", "at", "date", "datetime", "when", "date time", "t"),
+    "session": ("session", "session id"),
+    "node": ("node", "server", "replica", "host", "endpoint", "server address"),
+}  # fmt: skip
+"""The common column names for each role, most specific first. `type` is the event type, or else the action."""
+
+_EVENT_ROLES: Final = (
+    "process",
+    "type",
+    "action",
+    "key",
+    "value",
+    "expected",
+    "result",
+    "error",
+    "time",
+    "session",
+    "node",
+)
+_OPERATION_ROLES: Final = (
+    "start", "end", "duration", "process", "action", "key", "value", "expected", "result", "status", "error", "session", "node",
+)  # fmt: skip
+_ROLE_DESCRIPTIONS: Final = {
+    "process": "the client",
+    "type": "the event type (invoke, ok, fail or info)",
+    "action": "the operation's name",
+    "start": "the start time",
+    "end": "the end time",
+}
+_IGNORED_SILENTLY: Final = frozenset({"index", "extra", "unnamed0", "", "traceid", "spanid", "parentspanid"})
+"""Columns that are ignored without a note: row numbers, span IDs, and the additional columns of `History.to_pandas`."""
+
+_UNITS: Final = {
+    "s": ("s", "sec", "secs", "second", "seconds"),
+    "ms": ("ms", "msec", "millis", "milli", "milliseconds", "millisecond"),
+    "us": ("us", "µs", "μs", "usec", "micros", "micro", "microseconds", "microsecond"),
+    "ns": ("ns", "nsec", "nanos", "nano", "nanoseconds", "nanosecond"),
+}
+_UNIT_OF: Final = {word: unit for unit, words in _UNITS.items() for word in words}
+_UNIT_QUALIFIERS: Final = frozenset({"unix", "epoch", "in", "utc"})
+TIME_ROLES: Final = frozenset({"start", "end", "duration", "time"})
+"""The roles whose columns hold times."""
+
+
+class Headings:
+    """The roles of a table's columns.
+
+    Attributes:
+        names: All column names, as written in the table.
+        places: The column index for each role.
+        units: For each time role, the unit given in the column's name.
+        has_operation_rows: Whether each row is an operation with a start and an end, as opposed to an event.
+    """
+
+    def __init__(self, names: Sequence[str], requested: Mapping[str, str]) -> None:
+        self.names = names
+        self._words = [_words(name) for name in names]
+        self._by_name = _first_places("".join(words) for words in self._words)
+        self._timed = _first_places("".join(_without_unit(words)) for words in self._words)
+        self._parts = _first_places(_normalize(name.rpartition(".")[2]) if "." in name else "" for name in names)
+        self.units: dict[str, str] = {}
+        self.places = {role: self._named(name) for role, name in by_role(requested).items()}
+        given = dict(self.places)
+        has_type, *has_times = (
+            role in given or self._find(role, given.values()) is not None
+            for role in ("type", "start", "end", "duration")
+        )
+        self.has_operation_rows = sum(has_times) > 1 or (any(has_times) and not has_type)
+        wanted = _OPERATION_ROLES if self.has_operation_rows else _EVENT_ROLES
+        self.places = {role: place for role, place in given.items() if role in wanted}
+        for role in wanted:
+            if role not in self.places and (found := self._find(role, self.places.values())) is not None:
+                self.places[role] = found
+        for role in TIME_ROLES & self.places.keys():
+            if unit := _unit(self._words[self.places[role]]):
+                self.units[role] = unit
+
+    @property
+    def missing(self) -> str | None:
+        """A required role that has no column, or None. The process is optional for operations if no column is unused."""
+        needed: tuple[str, ...] = (
+            ("action", "start", "end") if self.has_operation_rows else ("process", "type", "action")
+        )
+        if "duration" in self.places and "end" not in self.places:
+            needed = ("action", "start")
+        elif "duration" in self.places:
+            needed = ("action", "end")
+        if lacking := [role for role in needed if role not in self.places]:
+            return lacking[0]
+        return "process" if "process" not in self.places and self.unused else None
+
+    @property
+    def unused(self) -> list[str]:
+        """The names of the columns without a role."""
+        used = {*self.places.values()}
+        return [
+            name
+            for place, name in enumerate(self.names)
+            if place not in used and _normalize(name) not in _IGNORED_SILENTLY
+        ]
+
+    def missing_column_error(self) -> MalformedHistory:
+        """Return the error for the missing column, with suggested names."""
+        missing = self.missing or "action"
+        usual = ", ".join(_NAMES_BY_ROLE[missing][:4])
+        return MalformedHistory(
+            f"no column found for {_ROLE_DESCRIPTIONS[missing]}",
+            hint=f"Name it one of {usual}, or pass --columns {missing}=NAME; "
+            f"the columns are {', '.join(name.strip() for name in self.names if name.strip())}",
+        )
+
+    def _find(self, role: str, taken: Collection[int]) -> int | None:
+        """Return the first column not in `taken` that has a common name for the role."""
+        lookups = [self._by_name, self._parts]
+        if role in TIME_ROLES:
+            lookups.insert(1, self._timed)
+        for lookup in lookups:
+            for usual in _NAMES_BY_ROLE[role]:
+                place = lookup.get(usual.replace(" ", ""))
+                if place is not None and place not in taken:
+                    return place
+        return None
+
+    def _named(self, name: str) -> int:
+        same = [place for place, each in enumerate(self.names) if each.strip() == name]
+        if not same and _normalize(name) in self._by_name:
+            same = [self._by_name[_normalize(name)]]
+        if not same and name.isdecimal() and 0 < int(name) <= len(self.names):
+            same = [int(name) - 1]
+        if not same:
+            known = ", ".join(each.strip() for each in self.names if each.strip())
+            raise MalformedHistory(f"there is no column {name!r}", hint=f"The columns are {known}")
+        return same[0]
+
+
+def by_role(requested: Mapping[str, str]) -> dict[str, str]:
+    """Return the user's column names by canonical role. A role may be given by a synonym (`client` for `process`).
+
+    Raises:
+        UsageError: A role is unknown.
+    """
+    found = {}
+    for called, name in requested.items():
+        usual = [
+            role
+            for role, names in _NAMES_BY_ROLE.items()
+            if _normalize(called) in {each.replace(" ", "") for each in names}
+        ]
+        if _normalize(called) not in _NAMES_BY_ROLE and not usual:
+            raise UsageError(f"unknown column role {called!r}; use one of {', '.join(_NAMES_BY_ROLE)}")
+        found[_normalize(called) if _normalize(called) in _NAMES_BY_ROLE else usual[0]] = name
+    return found
+
+
+def name_of(role: str, names: Iterable[str]) -> str | None:
+    """Return the best of `names` for a role, or None if none is a common name for it."""
+    normalized = {_normalize(name): name for name in names}
+    return next(
+        (normalized[usual] for each in _NAMES_BY_ROLE[role] if (usual := each.replace(" ", "")) in normalized), None
+    )
+
+
+def _first_places(normalized: Iterable[str]) -> dict[str, int]:
+    found: dict[str, int] = {}
+    for place, name in enumerate(normalized):
+        found.setdefault(name, place)
+    return found
+
+
+def _normalize(name: str) -> str:
+    return "".join(_words(name))
+
+
+def _words(name: str) -> list[str]:
+    """Split a name into lowercase words: `startTime (ms)` becomes start, time, ms."""
+    apart = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", " ", name)
+    return re.findall(r"[^\W_]+", apart.lower())
+
+
+def _without_unit(words: Sequence[str]) -> Sequence[str]:
+    remaining = list(words)
+    while len(remaining) > 1 and (remaining[-1] in _UNIT_OF or remaining[-1] in _UNIT_QUALIFIERS):
+        remaining.pop()
+    return remaining
+
+
+def _unit(words: Sequence[str]) -> str | None:
+    suffix = words[len(_without_unit(words)) :]
+    return next((_UNIT_OF[word] for word in suffix if word in _UNIT_OF), None)

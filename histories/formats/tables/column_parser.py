@@ -1,0 +1,130 @@
+"""Column-by-column parsing of the cells in a batch of rows."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Final
+
+from ...errors import MalformedHistory
+from ...event import MISSING, Missing
+from ...values import freeze
+from ..codec import Draft
+from ..parsing.cells import is_empty, parse_cell
+from ..parsing.headings import TIME_ROLES
+from ..parsing.timestamps import TimestampParser
+from .column_table import Cells, ColumnTable, RowBatch
+
+_CACHEABLE_TYPES: Final = frozenset({str, int, type(None), Missing})
+"""The types for which Python equality is JSON equality, so that parsed cells can be cached in a dict."""
+
+
+def _is_nothing(cell: Any) -> bool:
+    return cell is None or cell is MISSING
+
+
+class ColumnParser:
+    """Parses the columns of a batch of rows, each one once.
+
+    Attributes:
+        size: The number of rows.
+        broken: The rows that have an invalid cell.
+    """
+
+    def __init__(self, rows: RowBatch, table: ColumnTable, draft: Draft) -> None:
+        self._rows, self._table, self._draft = rows, table, draft
+        self.size = len(rows.lines)
+        self.broken: set[int] = set()
+
+    def cells(self, role: str) -> Cells | None:
+        """Return the raw column with the given role, or None."""
+        return self._rows.columns.get(role)
+
+    def values(self, role: str) -> Cells:
+        """Return the parsed values of a column, with MISSING for empty cells."""
+        depth_max = self._draft.limits.depth_max
+        if self._table.is_text:
+            return self.read(role, lambda cell: parse_cell(cell, depth_max), MISSING)
+        return self.read(role, lambda cell: freeze(cell, depth_max=depth_max), MISSING, _is_nothing)
+
+    def read(
+        self,
+        role: str,
+        convert: Callable[[Any], Any],
+        absent: Any = ...,
+        is_absent: Callable[[Any], bool] = is_empty,
+    ) -> Cells:
+        """Apply `convert` to each cell of a column. An empty cell becomes `absent`, or is an error by default."""
+        cells = self.cells(role)
+        if cells is None:
+            return [absent] * self.size
+
+        def parse(cell: Any) -> Any:
+            return convert(cell) if not is_absent(cell) else _empty_cell(absent)
+
+        if role not in TIME_ROLES and {*map(type, cells)} <= _CACHEABLE_TYPES:  # most cells are repeats
+            try:
+                known = {cell: parse(cell) for cell in dict.fromkeys(cells)}
+                return [known[cell] for cell in cells]
+            except MalformedHistory:
+                pass  # the loop below reports the row
+        found: Cells = []
+        for row, cell in enumerate(cells):
+            try:
+                found.append(parse(cell))
+            except MalformedHistory as problem:
+                self.reject(row, problem, role)
+                found.append(None if absent is ... else absent)
+        return found
+
+    def times(self, *roles: str) -> list[list[int | None]]:
+        """Return the parsed time columns, with None for empty cells. A duration can replace the start or the end."""
+        clocks = self._table.clocks
+        self._draft.notes += clocks.notes
+        clocks.notes = []
+        found: dict[str, list[int | None]] = {}
+        for role, clock in clocks.by_role.items():
+            found[role] = clock.parse_column(self._rows.columns[role]) or self.read(role, clock, None)
+            self._rows.columns[role] = []  # free the strings, which are large and all distinct
+        if clocks.are_absolute:
+            self._draft.lower_time_origin(time for column in found.values() for time in column if time is not None)
+        if len(found) == 1 and (durations := self._durations(next(iter(clocks.by_role.values())))):
+            (known, column), *_ = found.items()
+            sign = 1 if known == "start" else -1
+            other = [
+                None if time is None or each is None else time + sign * each
+                for time, each in zip(column, durations, strict=True)
+            ]
+            found = {"start": column, "end": other} if known == "start" else {"start": other, "end": column}
+        return [found.get(role) or [None] * self.size for role in roles]
+
+    def _durations(self, clock: TimestampParser) -> list[int | None] | None:
+        """Return the durations, in the unit given by their column's name or else in the unit of the times."""
+        headings = self._table.headings
+        if self.cells("duration") is None:
+            return None
+        unit = headings.units.get("duration", clock.unit)
+        if unit is None:
+            name = headings.names[headings.places["duration"]].strip()
+            raise MalformedHistory(
+                "the unit of the duration is unknown", field=name, hint=f"Name the column {name}_ms, or _s, _us or _ns"
+            )
+        return self.read("duration", TimestampParser([0], unit), None)
+
+    def reject(self, row: int, problem: MalformedHistory, role: str) -> None:
+        """Mark `row` as invalid and report `problem`. A time without a column is attributed to the duration column."""
+        headings = self._table.headings
+        place = headings.places.get(role, headings.places.get("duration"))
+        name = None if place is None else headings.names[place].strip()
+        self.broken.add(row)
+        self._draft.skip_or_raise(
+            MalformedHistory(problem.problem, line=self._rows.lines[row], field=name, hint=problem.hint)
+        )
+
+
+def _empty_cell(absent: Any) -> Any:
+    """Return the value for an empty cell, or raise if the column is required."""
+    if absent is ...:
+        raise MalformedHistory(
+            "the cell is empty", hint="This column is required; pass --lenient to skip rows without it"
+        )
+    return absent

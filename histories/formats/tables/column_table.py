@@ -1,0 +1,66 @@
+"""A table that can be read in batches more than once, since a cell's meaning may depend on its whole column."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Any, Final, TypeAlias
+
+import msgspec
+
+from ..parsing.dates import DateOrder
+from ..parsing.headings import TIME_ROLES, Headings
+from .time_columns import TimeColumns
+
+Cells: TypeAlias = list[Any]
+"""One column. An empty string, None and MISSING all mean an empty cell."""
+
+_NULLS: Final = frozenset({"NULL", "null", "None", "nil", "NA", "NaN", "NaT", "\\N"})
+
+
+class RowBatch(msgspec.Struct, kw_only=True):
+    """A batch of consecutive rows.
+
+    Attributes:
+        columns: The columns by role, all of equal length.
+        lines: Each row's line in the file, or its row number.
+    """
+
+    columns: dict[str, Cells]
+    lines: Sequence[int]
+
+
+class ColumnTable:
+    """A table stored as batches of columns.
+
+    Attributes:
+        headings: The roles of the columns.
+        is_text: Whether all cells are strings that must be parsed into values.
+    """
+
+    def __init__(
+        self, headings: Headings, parts: Callable[[], Iterator[RowBatch]], *, is_text: bool, dates: DateOrder | None
+    ) -> None:
+        self.headings, self.is_text = headings, is_text
+        self._parts, self._dates = parts, dates
+
+    def parts(self) -> Iterator[RowBatch]:
+        """Yield all rows in order, in batches."""
+        for rows in self._parts():
+            for role in TIME_ROLES & rows.columns.keys():
+                rows.columns[role] = _without_nulls(rows.columns[role])
+            yield rows
+
+    @cached_property
+    def clocks(self) -> TimeColumns:
+        """The timestamp parsers of the time columns."""
+        roles = ("start", "end") if self.headings.has_operation_rows else ("time",)
+        return TimeColumns(self.headings, roles, self._columns, self._dates)
+
+    def _columns(self) -> Iterator[Mapping[str, Cells]]:
+        return (rows.columns for rows in self.parts())
+
+
+def _without_nulls(times: Cells) -> Cells:
+    """Replace null markers such as NULL, as databases write them, with empty cells."""
+    return ["" if type(time) is str and time.strip() in _NULLS else time for time in times]

@@ -1,0 +1,245 @@
+"""CSV and similar text tables, delimited by commas, semicolons, tabs or bars, with a header row.
+
+    client;operation;key;value;result;start;end
+    A;put;x;1;;2026-03-01 10:00:00.100;2026-03-01 10:00:00.200
+    B;get;x;;7;2026-03-01 10:00:00.300;2026-03-01 10:00:00.400
+
+A row is an operation with a start and an end time, or an event with a `type` (invoke, ok, fail, info). Lines above the
+header
+row, such as a title, are ignored. Without a header row, columns are given by number: `--columns process=1,action=2`.
+"""
+
+from __future__ import annotations
+
+import csv
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import repeat
+from typing import Any, Final
+
+from ...errors import MalformedHistory
+from ...sources import HEAD_BYTES, Source
+from ..codec import Draft
+from ..jsonl import add_header, decode_object
+from ..line_based.fields import decode_lines
+from ..line_based.truncation import STORAGE_ACTIONS, TRUNCATION_HINT, find_truncated_cell
+from ..parsing.headings import TIME_ROLES, Headings
+from ..parsing.outcomes import parse_kind
+from .csv_writer import HEADER, write
+from .text_rows import PART_ROWS, TextRows
+
+__all__ = ("NAME", "read", "recognize", "write")
+
+NAME = "csv"
+
+_DELIMITERS: Final = ",;\t|"
+_WIDTH_MIN: Final = 2
+"""In a table wider than this, a line with a single cell is not a row."""
+_PREAMBLE_LINES_MAX: Final = 30
+"""The maximum number of lines above the header row."""
+_NAME: Final = re.compile(r"[^{}\[\]:\"\0]{0,60}")
+
+
+def recognize(head: bytes) -> bool:
+    """Return whether one of the first rows names the columns of a history."""
+    return _find_header_row(head, {}) is not None
+
+
+def looks_like_a_table(head: bytes) -> bool:
+    """Return whether the widest early row has at least three cells that look like names or an operation.
+
+    At least one other row must be as wide.
+    """
+    delimiter, first = _widest(head)
+    return (
+        len(first) > 2
+        and (all(map(_NAME.fullmatch, first)) or any(cell.strip().lower() in STORAGE_ACTIONS for cell in first))
+        and sum(line.count(delimiter) >= len(first) - 1 for line in _first_lines(head)) > 1
+    )
+
+
+def read(source: Source, draft: Draft) -> None:
+    """Add the table's rows to `draft`.
+
+    Raises:
+        MalformedHistory: A column is missing, or a row is malformed and reading is not lenient.
+    """
+    found = _find_header_row(source.head(), draft.columns)
+    if found is None:
+        delimiter, names = _widest(source.head())
+        raise _no_header_error() if any(map(_is_data, names)) else Headings(names, draft.columns).missing_column_error()
+    delimiter, headings = found
+    is_named = not (any(name.isdigit() for name in draft.columns.values()) and _is_a_row(headings))
+    if not is_named:
+        headings = Headings([str(number) for number in range(1, len(headings.names) + 1)], draft.columns)
+    table = _Table(headings, draft, is_below=not is_named)
+    rows = csv.reader(_text(source), delimiter=delimiter, strict=True)
+    for line, row in _numbered(rows, draft):
+        table.add(line, row)
+    table.end(is_truncated=not source.complete)
+    table.taken.end(table.columns, table.lines)
+
+
+def _is_a_row(headings: Headings) -> bool:
+    """Return whether the supposed header row is really data: it holds a time or an event type."""
+    cells = {role: headings.names[place] for role, place in headings.places.items()}
+    return any(_is_data(cells[role]) for role in TIME_ROLES & cells.keys()) or parse_kind(cells.get("type")) is not None
+
+
+def _is_data(cell: str) -> bool:
+    """Return whether `cell` is a number or a date, and therefore not a column name."""
+    return cell.strip()[:1].isdigit()
+
+
+def _no_header_error() -> MalformedHistory:
+    return MalformedHistory(
+        "the table has no header row",
+        hint="Add a row of column names, or give the columns by number: --columns process=1,action=2,value=3,start=4,end=5",
+    )
+
+
+class _Table:
+    """Transposes rows into columns, in batches.
+
+    Attributes:
+        columns: The most recent rows, as columns by role.
+        lines: Their line numbers.
+        taken: The rows before those.
+    """
+
+    def __init__(self, headings: Headings, draft: Draft, *, is_below: bool) -> None:
+        self.columns: dict[str, list[str]] = {role: [] for role in headings.places}
+        self.lines: list[int] = []
+        self._places, self._draft = headings.places, draft
+        self.taken = TextRows(headings, draft)
+        self._names, self._width = list(headings.names), len(headings.names)
+        self._rows: list[Sequence[str]] = []
+        self._is_below, self._is_short = is_below, False
+        self._others, self._is_other = 0, False
+
+    def add(self, line: int, row: list[str]) -> None:
+        """Add a row. The header row may be repeated in concatenated files."""
+        if row == self._names:
+            self._is_below = True
+            return
+        if not self._is_below and row and row[0].startswith(HEADER):
+            add_header(decode_object(row[0].encode()), self._draft)
+        if not self._is_below or not any(cell and not cell.isspace() for cell in row):
+            return
+        self._is_other = self._is_decoration(row)
+        self._others += self._is_other
+        if self._is_other:
+            return
+        self._is_short = len(row) < self._width
+        if len(row) != self._width:
+            if any(cell.strip() for cell in row[self._width :]):
+                self._draft.skip_or_raise(
+                    MalformedHistory(
+                        f"the row has {len(row)} cells, but the header has {self._width}",
+                        line=line,
+                        hint="Quote any cell that contains the delimiter",
+                    )
+                )
+                return
+            row = [*row[: self._width], *repeat("", self._width - len(row))]
+        self._rows.append(row)
+        self.lines.append(line)
+        if len(self._rows) == PART_ROWS:
+            self._transpose()
+            self.taken.take_all_but_last(self.columns, self.lines)
+
+    def _is_decoration(self, row: Sequence[str]) -> bool:
+        """Return whether `row` is a horizontal rule, as in database output and Markdown, or text below the table."""
+        if len(row) == 1:
+            return self._width > _WIDTH_MIN
+        return row[len(row) // 2].lstrip(" :").startswith("--") and not any(cell.strip(" :-") for cell in row)
+
+    def end(self, *, is_truncated: bool) -> None:
+        """Process the last rows. A last line without a newline may have a truncated last value."""
+        self._transpose()
+        if is_truncated and self._is_other:
+            self._draft.skip_or_raise(
+                MalformedHistory("the last line is truncated or is not a row", hint=TRUNCATION_HINT)
+            )
+            return
+        if self._others:
+            self._draft.notes.append(f"ignored {self._others} lines that are not rows")
+        last = next((role for role, place in self._places.items() if place == self._width - 1), None)
+        cut = find_truncated_cell(last, self.columns, self.taken.before) if is_truncated and self.lines else None
+        if cut is not None and cut.completion and last and self._draft.lenient and not self._is_short:
+            self.columns[last][-1] = cut.completion
+            self._draft.notes.append(cut.note())
+        elif cut is not None or (is_truncated and self.lines and self._is_short):
+            for column in self.columns.values():
+                column.pop()
+            self._draft.skip_or_raise(
+                MalformedHistory("the last line is truncated", line=self.lines.pop(), hint=TRUNCATION_HINT)
+            )
+
+    def _transpose(self) -> None:
+        for role, place in self._places.items():
+            cells = [row[place] for row in self._rows]
+            self.columns[role].extend(cells if role in TIME_ROLES else map(sys.intern, cells))
+        self._rows.clear()
+
+
+def _numbered(rows: Any, draft: Draft) -> Iterator[tuple[int, list[str]]]:
+    """Yield each row with its first line number."""
+    while True:
+        try:
+            yield rows.line_num + 1, next(rows)
+        except StopIteration:
+            return
+        except csv.Error as error:
+            draft.skip_or_raise(
+                MalformedHistory(
+                    f"invalid table row ({error})",
+                    line=rows.line_num,
+                    hint="A quotation mark may be missing, or may appear inside an unquoted cell",
+                )
+            )
+
+
+def _text(source: Source) -> Iterator[str]:
+    """Yield the decoded lines, with their newlines if a quoted cell may span lines."""
+    for first, lines in source.batches():
+        text = decode_lines(lines, first).split("\n")
+        yield from (f"{line}\n" for line in text) if any('"' in line for line in text) else text
+
+
+def _first_lines(head: bytes) -> Sequence[str]:
+    lines = head.decode(errors="replace").splitlines()
+    return lines[:-1] if len(head) >= HEAD_BYTES and len(lines) > 1 else lines
+
+
+def _cells(line: str, delimiter: str) -> list[str]:
+    return next(csv.reader([line], delimiter=delimiter), [])
+
+
+def _find_header_row(head: bytes, requested: Mapping[str, str]) -> tuple[str, Headings] | None:
+    """Return the delimiter and the headings of the first row that names all required columns, or None."""
+    for line in _first_lines(head)[:_PREAMBLE_LINES_MAX]:
+        for delimiter in _DELIMITERS:
+            if line.count(delimiter) > 1:
+                headings = _headings(_cells(line, delimiter), requested)
+                if headings is not None and headings.missing is None:
+                    return delimiter, headings
+    return None
+
+
+def _headings(names: Sequence[str], requested: Mapping[str, str]) -> Headings | None:
+    try:
+        return Headings(names, requested)
+    except MalformedHistory:
+        return None
+
+
+def _widest(head: bytes) -> tuple[str, list[str]]:
+    """Return the delimiter that gives an early row the most cells, and the first row with that many."""
+    found = [
+        (delimiter, _cells(line, delimiter))
+        for line in _first_lines(head)[:_PREAMBLE_LINES_MAX]
+        for delimiter in _DELIMITERS
+    ]
+    return max(found, key=lambda each: sum(not cell.isspace() and cell != "" for cell in each[1]), default=(",", []))

@@ -1,0 +1,52 @@
+"""Writing a history as CSV, with one row per event."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
+
+from ...columnar.pages import Paged
+from ...columns import ABSENT, KINDS, NO_TIME, Columns
+from ...event import MISSING
+from ...header import EMPTY_HEADER
+from ..jsonl import encode_header
+from ..line_based.writer import Formatter, format_lines
+from ..parsing.cells import format_cell
+
+HEADER: Final = '{"upheld":'
+"""The prefix of the cell that holds the history's header."""
+_NAMES: Final = b"process,type,f,key,value,time_ns,session,node,error\n"
+
+
+def write(history: Paged) -> Iterator[bytes]:
+    """Yield the column names and the rows. A non-empty header is written in a cell above them.
+
+    Extra fields are omitted, because the table has no column for them.
+    """
+    if history.header != EMPTY_HEADER:
+        yield f"{_quote(encode_header(history.header).decode().rstrip())}\n".encode()
+    yield _NAMES
+    for page in history.pages():
+        yield from _rows(page.own)
+
+
+def _rows(columns: Columns) -> Iterator[bytes]:
+    def cells(table: Sequence[Any]) -> Formatter:
+        return lambda code: "," if code == ABSENT else f",{_quote(format_cell(table[code]))}"
+
+    return format_lines(
+        (columns.process, lambda code: _quote(format_cell(columns.processes[code]))),
+        (columns.kind, lambda code: f",{KINDS[code]}"),
+        (columns.action, cells(columns.actions)),
+        (columns.key, cells(columns.values)),
+        (columns.value, cells(columns.values)),
+        (columns.time, lambda time: "," if time == NO_TIME else f",{time}"),
+        (columns.session, cells(columns.sessions)),
+        (columns.node, cells(columns.nodes)),
+        (columns.index, lambda index: f",{_quote(format_cell(columns.errors.get(index, MISSING)))}\n"),
+    )
+
+
+def _quote(cell: str) -> str:
+    """Quote a CSV cell if necessary."""
+    return '"{}"'.format(cell.replace('"', '""')) if any(mark in cell for mark in '",\r\n') else cell

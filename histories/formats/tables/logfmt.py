@@ -1,0 +1,92 @@
+"""Log lines of `name=value` pairs (logfmt). Each line that describes an operation or event is a table row.
+
+    time=2026-03-01T10:00:00.200Z level=INFO msg=done client=A op=put key=x value=1 start=100 end=200
+
+Other text on a line is ignored, as are other lines.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Final
+
+import msgspec
+
+from ...errors import MalformedHistory
+from ...sources import Source
+from ..codec import Draft
+from ..line_based.fields import decode_lines
+from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
+from ..parsing.cells import format_cell
+from .record_table import RecordTable
+from .records import is_row, may_be_row
+
+NAME = "logfmt"
+
+_PAIR: Final = re.compile(r"""(?:^|(?<=[\s,;|\[(]))([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)""")
+_DETECTION_LINES_MAX: Final = 1000
+"""The number of lines searched for the first operation."""
+
+
+def recognize(head: bytes) -> bool:
+    """Return whether one of the first lines has all the fields of an operation or event."""
+    return b"=" in head and any(
+        is_row(_pairs(line))
+        for line in head.decode(errors="replace").split("\n", _DETECTION_LINES_MAX)[:_DETECTION_LINES_MAX]
+    )
+
+
+def has_named_column(head: bytes, requested: Mapping[str, str]) -> bool:
+    """Return whether one of the user's column names occurs as `name=` in `head`."""
+    return any(f"{name}=".encode() in head for name in requested.values())
+
+
+def read(source: Source, draft: Draft) -> None:
+    """Add the operations or events to `draft`.
+
+    Raises:
+        MalformedHistory: A field is missing, or a value is invalid and reading is not lenient.
+    """
+    records = RecordTable(draft, is_text=True)
+    requested, others = {*draft.columns.values()}, 0
+    for first, more in source.batches():
+        for number, line in enumerate(decode_lines(more, first).split("\n"), first):
+            pairs = _pairs(line)
+            if requested & pairs.keys() or may_be_row(pairs):
+                records.add(number, pairs)
+            else:
+                others += bool(line.strip())
+    if not source.complete and records.lines[-1:] == [source.number]:
+        _check_last_line(records, draft)
+    if others:
+        draft.notes.append(f"ignored {others} log lines that are not events")
+    records.end()
+
+
+def _check_last_line(records: RecordTable, draft: Draft) -> None:
+    """Complete, skip or reject a last line without a newline if its last value may be truncated."""
+    headings = records.headings
+    name = [*records.rows[-1]][-1]
+    role = next((role for role, place in headings.places.items() if headings.names[place] == name), None)
+    cut = find_truncated_cell(role, records.columns(headings, records.rows), lambda: records.before(headings))
+    if cut is not None and cut.completion and draft.lenient:
+        records.rows[-1][name] = cut.completion
+        draft.notes.append(cut.note())
+    elif cut is not None:
+        records.rows.pop()
+        draft.skip_or_raise(
+            MalformedHistory("the last line is truncated", line=records.lines.pop(), hint=TRUNCATION_HINT)
+        )
+
+
+def _pairs(line: str) -> dict[str, str]:
+    """Return the line's values by name, as table cells."""
+    return {name: format_cell(_unquote(value)) if value[:1] == '"' else value for name, value in _PAIR.findall(line)}
+
+
+def _unquote(text: str) -> str:
+    try:
+        return msgspec.json.decode(text, type=str)
+    except (msgspec.DecodeError, ValueError):
+        return text[1:-1]

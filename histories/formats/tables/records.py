@@ -1,0 +1,74 @@
+"""Table rows as JSON objects whose fields are the columns: one per line, concatenated, or in one array.
+
+    {"client": 0, "op": "put", "key": "x", "value": 1, "start": 100, "end": 200}
+    {"client": 1, "op": "get", "key": "x", "result": 7, "start": 300, "end": 400}
+
+A nested field is named by its path: `--columns key=request.key`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import Any, Final
+
+from ...sources import Source
+from ..codec import Draft
+from ..json.objects import first_object, read_objects
+from ..parsing.headings import Headings
+from ..parsing.outcomes import parse_kind
+from .record_table import RecordTable
+
+NAME = "records"
+
+_EVENT_FIELDS: Final = frozenset({"type", "f"})
+"""The fields that identify an event of another format, as opposed to a table row."""
+
+
+def recognize(head: bytes) -> bool:
+    """Return whether the first object is an operation, or an event with nonstandard field names."""
+    first = first_object(head)
+    return bool(first) and "upheld" not in first and not first.keys() >= _EVENT_FIELDS and is_row(first)
+
+
+def is_row(fields: Mapping[str, Any]) -> bool:
+    """Return whether `fields` has everything that an operation or event requires."""
+    return _headings(tuple(fields)).missing is None and may_be_row(fields)
+
+
+def may_be_row(fields: Mapping[str, Any]) -> bool:
+    """Return whether `fields` looks like an operation or event, possibly an incomplete one such as a row without an end."""
+    headings = _headings(tuple(fields))
+    if "action" not in headings.places:
+        return False
+    if headings.has_operation_rows:
+        return bool({"start", "duration"} & headings.places.keys())
+    return "type" in headings.places and parse_kind(fields[headings.names[headings.places["type"]]]) is not None
+
+
+@lru_cache(maxsize=1000)
+def _headings(names: tuple[str, ...]) -> Headings:
+    return Headings(names, {})
+
+
+def has_operation_rows(head: bytes) -> bool:
+    """Return whether the first object has the start and end of an operation."""
+    return Headings(list(first_object(head)), {}).has_operation_rows
+
+
+def read(source: Source, draft: Draft) -> None:
+    records = RecordTable(draft)
+    is_flat = not any("." in name for name in draft.columns.values())
+    for line, fields in read_objects(source, draft):
+        records.add(line, fields if is_flat else dict(_flatten(fields)))
+    records.end()
+
+
+def _flatten(fields: Mapping[str, Any], prefix: str = "") -> list[tuple[str, Any]]:
+    """Return all fields, with nested ones also listed under their dotted paths."""
+    found = []
+    for name, value in fields.items():
+        found.append((prefix + name, value))
+        if isinstance(value, Mapping):
+            found += _flatten(value, f"{prefix}{name}.")
+    return found

@@ -1,0 +1,74 @@
+"""Inference of the timestamp format of a table's time columns, from all of its batches."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Final, TypeAlias
+
+from ..parsing.cells import is_empty
+from ..parsing.dates import DateOrder
+from ..parsing.headings import Headings
+from ..parsing.timestamps import TimestampParser
+
+Parts: TypeAlias = Callable[[], Iterable[Mapping[str, Sequence[Any]]]]
+"""Returns a new iterator over the table's batches, as columns by role, on each call."""
+
+_SAMPLE_MIN: Final = 10_000
+"""The minimum sample size for inferring a column's unit."""
+
+
+class TimeColumns:
+    """The timestamp parsers of a table: one for each unit in the column names, or one for all columns.
+
+    Attributes:
+        by_role: The parser for each time role.
+        notes: Descriptions of the inferred formats, for the user.
+        are_absolute: Whether the timestamps are Unix times. A history's times are relative to its start.
+    """
+
+    def __init__(
+        self,
+        headings: Headings,
+        roles: Sequence[str],
+        parts: Parts,
+        dates: DateOrder | None,
+    ) -> None:
+        present = [role for role in roles if role in headings.places]
+        default_unit = next((headings.units[role] for role in present if role in headings.units), None)
+        units = {role: headings.units.get(role, default_unit) for role in present}
+        samples = {role: _Sample() for role in present}
+        for part in parts():
+            for role, sample in samples.items():
+                sample.take(part[role])
+        clocks: dict[str | None, TimestampParser] = {}
+        self.notes: list[str] = []
+        for unit in dict.fromkeys(units.values()):
+            same_unit = [role for role in present if units[role] == unit]
+            cells = [cell for role in same_unit for cell in samples[role].cells]
+            clocks[unit] = TimestampParser(cells, unit, dates, _all(parts, same_unit))
+            self.notes += [clocks[unit].note] if cells else []
+        self.by_role = {role: clocks[unit] for role, unit in units.items()}
+        is_exact = (
+            present == ["time"] and default_unit == "ns"
+        )  # keep such times unchanged, as the other event formats do
+        self.are_absolute = any(clock.is_absolute for clock in clocks.values()) and not is_exact
+
+
+def _all(parts: Parts, roles: Sequence[str]) -> Iterator[Any]:
+    return (cell for part in parts() for role in roles for cell in part[role])
+
+
+class _Sample:
+    """An evenly spaced sample of a column that is read in batches. A short column is sampled completely."""
+
+    def __init__(self) -> None:
+        self.cells: list[Any] = []
+        self._size, self._step = 0, 1
+
+    def take(self, cells: Sequence[Any]) -> None:
+        times = [cell for cell in cells if not is_empty(cell)]
+        self.cells += times[-self._size % self._step :: self._step]
+        self._size += len(times)
+        while len(self.cells) > 2 * _SAMPLE_MIN:
+            del self.cells[1::2]
+            self._step *= 2

@@ -1,0 +1,1 @@
+"""Byte-level input and output: files and standard streams, compression, text encodings and size limits."""

@@ -1,0 +1,196 @@
+"""Reading a history that may not fit in memory: only the latest page is kept, and earlier ones are spilled to disk."""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import partial
+from typing import Any, Final
+
+import msgspec
+import numpy as np
+
+from ..columnar.builder import ColumnsBuilder
+from ..columnar.event_batches import add_batch, batch_of
+from ..columnar.external_sort import Batch, Sorter, size_of, take
+from ..columnar.pages import Page, PageBuffer, Paged, PageFile
+from ..columnar.time_sort import TimeSorter
+from ..columns import CODES, Columns
+from ..errors import MalformedHistory
+from ..event import Kind, Process
+from ..formats.codec import SORTED_BY_INDEX_NOTE, Draft
+from ..formats.parsing.key_value_pairs import are_pairs, split_pairs
+from ..header import Header
+from ..history import History
+from ..sources import Limits
+from .streamed_history import StreamedHistory
+
+PAGE_EVENTS: Final = 1 << 14
+"""The number of events after which a page is spilled."""
+
+
+class SpillingHistory(Draft):
+    """A `PartialHistory` that spills its events to a temporary file, page by page."""
+
+    def __init__(self, file: PageFile, limits: Limits, **options: Any) -> None:
+        super().__init__(limits, **options)
+        self._file = file
+        self._clients: set[Process] = set()
+        self._begin_file()
+
+    def _begin_file(self) -> None:
+        self._file.clear()
+        self._spilled = self._before = self._indexed = 0
+        self._highest, self._ascends = -(2**63), True
+
+    def __len__(self) -> int:
+        return self._spilled + super().__len__()
+
+    def finish_paged(self, header: Header, path: str | None = None) -> History | StreamedHistory:
+        """Return the finished history: a `StreamedHistory` if any page was spilled, and otherwise a `History`.
+
+        Raises:
+            MalformedHistory: The events cannot be paired.
+        """
+        if len(self._file):
+            self._spill()
+            if self.uses_index and not self._ascends and self._indexed == len(self) and self._has_distinct_indices():
+                self._sort()
+            return self._streamed(header, path)
+        return History.of_draft(self, header, path)
+
+    def _has_distinct_indices(self) -> bool:
+        sorter, last = Sorter(("index",), self.spill_buffer()), np.array([], dtype=np.int64)
+        for _, _, indices in self._file:
+            sorter.add({"index": indices})
+        for batch in sorter:
+            following = np.append(last, batch["index"])
+            if np.any(following[1:] == following[:-1]):
+                return False
+            last = following[-1:]
+        return True
+
+    def _sort(self) -> None:
+        """Sort the events by their `index` field."""
+        self.notes.append(SORTED_BY_INDEX_NOTE)
+        sorter = Sorter(("index",), self.spill_buffer())
+        for page, lines, indices in self._file:
+            sorter.add({**batch_of(page.own), "line": lines, "index": indices})
+        self._begin_file()
+        self._begin_page()
+        self._spill_batches(sorter)
+
+    def _spill_batches(self, batches: Iterable[Batch]) -> None:
+        """Spill the events of `batches`, with their lines and indices."""
+        for batch in batches:
+            for begin in range(0, size_of(batch), PAGE_EVENTS):
+                part = take(batch, slice(begin, begin + PAGE_EVENTS))
+                add_batch(part, self._builder)
+                self._lines.frombytes(part["line"].tobytes())
+                self._indices.frombytes(part["index"].tobytes())
+                self._after_add()
+        self._spill()
+
+    def _streamed(self, header: Header, path: str | None) -> StreamedHistory:
+        if self.pairs is None and are_pairs((page.columns, page.columns.values) for page in self._pages()):
+            self._assume_pairs()
+        in_order = partial(self._in_real_time, header, path)
+        where = partial(self._where, path)
+        return StreamedHistory(
+            self._pages, size=len(self), header=header, notes=self.notes, where=where, in_order=in_order
+        )
+
+    def _where(self, path: str | None, index: int) -> dict[str, Any]:
+        """Return the location of an event, as `History.where` does."""
+        near = {}
+        for page, lines, _ in self._file:
+            places = range(max(index - 1, page.first), min(index + 2, page.first + len(page)))
+            near.update({place: int(lines[place - page.first]) for place in places})
+        is_shared = near[index] in (near.get(index - 1), near.get(index + 1))
+        return {"path": path, "line": near[index], "event": index + 1 if is_shared else None}
+
+    def _in_real_time(self, header: Header, path: str | None, is_late: bool) -> Paged:  # noqa: FBT001  # a positional callback
+        """Return the history in real-time order.
+
+        A completion after an `info` may be arbitrarily far from its invocation, so that case loads the whole history.
+        """
+        if not is_late:
+            with suppress(MalformedHistory):
+                return self._by_time(header)
+        return History.of_draft(self, header, path).in_order()
+
+    def _by_time(self, header: Header) -> Paged:
+        events = TimeSorter(self._pages(), header.clock_error_ns or 0, self.spill_buffer)
+        pages = self._ordered(events.in_order())
+        if not events.keeps_own_order:
+            pages = self._ordered(events.as_timed())
+        found = StreamedHistory(pages, size=len(self), header=header, notes=())
+        if found.has_late_completion:
+            raise MalformedHistory("the timestamps put a completion before its invocation")
+        return found
+
+    def _ordered(self, batches: Iterable[Batch]) -> Callable[[], Iterator[Page]]:
+        """Spill `batches` to a new file and return a function that iterates over its pages."""
+        draft = SpillingHistory(self._file.another(), self.limits)
+        draft._spill_batches(batches)  # same class
+        return draft._pages
+
+    def finish(self) -> Columns:
+        """Load all events back into memory and return them."""
+        self._load_all()
+        return super().finish()
+
+    def batches_so_far(self) -> Iterator[Columns]:
+        yield from (page.own for page, _, _ in self._file)
+        yield self._builder.columns().take(slice(self._before, None))
+
+    def spill_buffer(self) -> PageBuffer:
+        return self._file.another()
+
+    def _after_add(self) -> None:
+        if len(self._lines) >= PAGE_EVENTS:
+            self._spill()
+
+    def _spill(self) -> None:
+        """Spill the current page, and start the next one with the invocations that are still open."""
+        columns = self._builder.columns()
+        lines, indices = np.array(self._lines, dtype=np.int64), np.array(self._indices, dtype=np.int64)
+        self._file.put((Page(columns=columns, before=self._before, first=self._spilled), lines, indices))
+        self._clients.update(name for name, is_one in zip(columns.processes, columns.clients, strict=True) if is_one)
+        self._ascends &= bool(np.all(indices > np.append(self._highest, indices)[:-1]))
+        self._highest = int(indices.max(initial=self._highest))
+        self._indexed += len(indices)
+        self._spilled += len(lines)
+        self._begin_page()
+        for row in _open_invocations(columns):
+            self._builder.add_event(columns.event(row))
+        self._before = len(self._builder)
+
+    def _begin_page(self) -> None:
+        self._builder, self._lines, self._indices = ColumnsBuilder(), array("q"), array("q")
+
+    def _load_all(self) -> None:
+        if not len(self._file):
+            return
+        self._spill()
+        self._begin_page()
+        for page, lines, indices in self._file:
+            self._builder.add_columns(page.own)
+            self._lines.frombytes(lines.tobytes())
+            self._indices.frombytes(indices.tobytes())
+        self._begin_file()
+
+    def _pages(self) -> Iterator[Page]:
+        """Yield the pages, with client flags, times and keys adjusted for what the whole history revealed."""
+        for page, _, _ in self._file:
+            clients = np.array([process in self._clients for process in page.columns.processes], dtype=np.bool_)
+            columns = self._relative_times(msgspec.structs.replace(page.columns, clients=clients))
+            yield msgspec.structs.replace(page, columns=split_pairs(columns) if self.pairs else columns)
+
+
+def _open_invocations(columns: Columns) -> list[int]:
+    """Return the rows of invocations that are the last event of their process."""
+    last = np.full(len(columns.processes), -1)
+    last[columns.process] = np.arange(len(columns.process))  # the last assignment wins
+    return sorted(row for row in last.tolist() if columns.kind[row] == CODES[Kind.INVOKE])

@@ -1,0 +1,96 @@
+"""A history that is too large for memory and can only be streamed to a writer."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+
+import numpy as np
+
+from ..columnar.pages import Page, Paged
+from ..columns import NO_TIME
+from ..errors import MalformedHistory
+from ..header import Header
+from ..history import BACKWARD_TIMES_NOTE
+from ..pairing import times_go_back
+from ..real_time import require_times
+from ..turns import Matcher, Where, validate_completions
+
+
+class StreamedHistory:
+    """A history that is available page by page, in line order. It implements `Paged`.
+
+    Args:
+        pages: Returns a new iterator over all pages on each call.
+        size: The number of events.
+        header: Metadata for the whole history.
+        notes: Remarks from reading.
+        where: Returns the location of the event at a position.
+        in_order: Returns the history in real-time order, if that may differ. Its argument says whether any process
+            completed an operation after an `info`.
+
+    Raises:
+        MalformedHistory: The events cannot be paired, or lack times although the header orders by time.
+    """
+
+    def __init__(
+        self,
+        pages: Callable[[], Iterator[Page]],
+        *,
+        size: int,
+        header: Header,
+        notes: Sequence[str],
+        where: Where = lambda _: {},
+        in_order: Callable[[bool], Paged] | None = None,
+    ) -> None:
+        self.header = header
+        self.pages = pages
+        self._size, self._in_order = size, in_order
+        self._matcher = Matcher(lambda index: where(page.first - page.before + index))
+        self._problems: dict[int, MalformedHistory] = {}
+        latest, goes_back = np.array([NO_TIME]), False
+        for page in pages():
+            self._pair_page(page)
+            times = np.append(latest, page.own.time)
+            goes_back |= times_go_back(times)
+            latest = times[times != NO_TIME][-1:]
+        if self._problems:
+            raise self._problems[min(self._problems)]
+        self.remarks = (
+            *notes,
+            *self._matcher.remarks,
+            *((BACKWARD_TIMES_NOTE,) if goes_back and header.order == "lines" else ()),
+        )
+
+    def _pair_page(self, page: Page) -> None:
+        """Pair the events of `page`. Errors are ranked so that the most fundamental is reported, on whichever page it is."""
+        if self.header.order == "time":
+            with self._catching(0):
+                require_times(page.own, self._matcher.where)
+        if 1 not in self._problems:
+            with self._catching(1):
+                found = self._matcher.take(page.columns, page.before)
+                with self._catching(2):
+                    validate_completions(page.columns, *found, self._matcher.where)
+
+    @contextmanager
+    def _catching(self, rank: int) -> Iterator[None]:
+        """Catch a `MalformedHistory`, and store it if it is the first of its rank."""
+        try:
+            yield
+        except MalformedHistory as problem:
+            self._problems.setdefault(rank, problem)
+
+    def __len__(self) -> int:
+        return self._size
+
+    @property
+    def has_late_completion(self) -> bool:
+        """Whether any process completed an operation after an `info`."""
+        return bool(self._matcher.late)
+
+    def in_order(self) -> Paged:
+        """Return the history in real-time order."""
+        if self._in_order is None or not (self.has_late_completion or self.header.order == "time"):
+            return self
+        return self._in_order(self.has_late_completion)
