@@ -28,7 +28,7 @@ def few_at_once(size: int) -> Iterator[None]:
         (record_parts, "PART_ROWS"): size,
         (etcd, "PART_ROWS"): size,
         (spans, "PART_ROWS"): size,
-        (operations, "_AT_ONCE"): size,
+        (operations, "_BATCH_EVENTS"): size,
         (sorting, "RUN_ROWS"): 2 * size,
         (sorting, "PAGE_ROWS"): size,
         (long_draft, "PAGE_EVENTS"): size,

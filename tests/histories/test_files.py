@@ -123,41 +123,41 @@ BAD = {
     "a completion without an invocation": (
         WRITE + WRITTEN + '{"process":9,"type":"ok","f":"read","value":null}\n',
         (
-            "{path}, line 3, field 'process': process 9 completes read without an invocation. "
-            "Record the invocation before the request is sent, or leave the line out with --lenient"
+            "{path}, line 3, field 'process': process 9 completed read without an invocation. "
+            "Record the invocation before the request is sent, or pass --lenient to skip the line"
         ),
     ),
     "two open operations of one process": (
         WRITE + "\n" + WRITE,
         (
-            "{path}, line 3, field 'process': process 0 invokes write while its write is open. "
-            "A process does one thing at a time; give concurrent operations processes of their own"
+            "{path}, line 3, field 'process': process 0 invoked write while its write was still open. "
+            "A process runs one operation at a time; use a separate process for each concurrent operation"
         ),
     ),
     "an unknown type": (
         WRITE + WRITTEN.replace("ok", "okay"),
-        "{path}, line 2, field 'type': unknown type \"okay\". It is one of invoke, ok, fail, info",
+        "{path}, line 2, field 'type': unknown type \"okay\". Use one of invoke, ok, fail, info",
     ),
     "a torn last line": (
         WRITE + WRITTEN[:20],
         (
-            "{path}, line 2: the last line is torn: not JSON: Input data was truncated. "
-            "Its writer was probably stopped in the middle; --lenient leaves it out"
+            "{path}, line 2: the last line is truncated: not JSON: Input data was truncated. "
+            "The writer was probably interrupted; pass --lenient to skip the line"
         ),
     ),
     "not UTF-8": (
         WRITE.encode() + b'{"process":0,"type":"ok","f":"wr\xffte","node":"\xc3\xa9"}\n',
         (
-            "{path}, line 2: not UTF-8 at byte 33 of the line; perhaps windows-1252, an old code page of Windows, "
-            'which reads \'k","f":"wrÿte","node\' there. Save it as UTF-8, or say what it is in, such as --encoding cp1252'
+            "{path}, line 2: not UTF-8 at byte 33 of the line; it may be windows-1252, a legacy Windows code page, in "
+            'which it reads \'k","f":"wrÿte","node\'. Save it as UTF-8, or name its encoding, as in --encoding cp1252'
         ),
     ),
     "an image": (
         b"\x89PNG\r\n\x1a\n\0\0\0",
         (
-            "{path}: not UTF-8 text, and in no known format. A history has at least two lines, such as "
+            "{path}: unrecognized format, and not UTF-8 text. A history has at least two lines, such as "
             '{"process":0,"type":"invoke","f":"write","value":7} and {"process":0,"type":"ok","f":"write"}; '
-            "`upheld list formats` has all formats"
+            "see `upheld list formats`"
         ),
     ),
     "an empty file": ("", "{path}: the file is empty. A history has at least one line"),
@@ -171,103 +171,100 @@ BAD = {
     ),
     "a value nested beyond all measure": (
         WRITE.replace("7", "[" * 100_000 + "]" * 100_000),
-        "{path}, line 1: a value is nested far too deeply. Flatten it; values may be nested to Limits(depth_max=...)",
+        "{path}, line 1: a value is nested far too deeply. Flatten it; the maximum depth is set by Limits(depth_max=...)",
     ),
     "some other text": (
         "Dear all,\n",
         (
-            "{path}: in no known format. A history has at least two lines, such as "
+            "{path}: unrecognized format. A history has at least two lines, such as "
             '{"process":0,"type":"invoke","f":"write","value":7} and {"process":0,"type":"ok","f":"write"}; '
-            "`upheld list formats` has all formats"
+            "see `upheld list formats`"
         ),
     ),
     "a missing process": (
         '{"type":"invoke","f":"read"}\n',
-        "{path}, line 1, field 'process': missing. It is the number or the name of a client, or of whoever did harm",
+        "{path}, line 1, field 'process': missing. Use the number or name of a client or of the nemesis",
     ),
     "a missing type": (
         '{"process":0,"f":"read"}\n',
-        "{path}, line 1, field 'type': missing. It is one of invoke, ok, fail, info",
+        "{path}, line 1, field 'type': missing. Use one of invoke, ok, fail, info",
     ),
     "a missing f": (
         '{"process":0,"type":"invoke"}\n',
-        "{path}, line 1, field 'f': missing. It says what was asked for, such as 'read'",
+        "{path}, line 1, field 'f': missing. It must be the name of the operation, such as 'read'",
     ),
     "a process that is no number": (
         WRITE.replace("0", "true"),
-        "{path}, line 1, field 'process': true is no process. It is the number or the name of a client, or of whoever did harm",
+        "{path}, line 1, field 'process': true is not a valid process. Use the number or name of a client or of the nemesis",
     ),
-    "a time that is no integer": (
+    "a time that is not of type integer": (
         WRITE.replace("}", ',"time":1.5}'),
-        "{path}, line 1, field 'time': 1.5 is no time. Use nanoseconds, as an integer",
+        "{path}, line 1, field 'time': 1.5 is not a valid time. Use nanoseconds, as an integer",
     ),
     "a time beyond all time": (
         WRITE.replace("}", ',"time":9223372036854775808}'),
-        "{path}, line 1, field 'time': 9223372036854775808 is no time in nanoseconds. Use a 64-bit integer",
+        "{path}, line 1, field 'time': 9223372036854775808 is out of range for a time in nanoseconds. Use a 64-bit integer",
     ),
-    "an ok read that does not say what it saw": (
+    "an ok read that without a value": (
         READ + SEVEN.replace(',"value":7', ""),
-        (
-            "{path}, line 2, field 'value': process 1 completes read and does not say what it saw. "
-            "Write null where it found nothing"
-        ),
+        ("{path}, line 2, field 'value': process 1 completed read without a value. Write null if it found nothing"),
     ),
     "a completion of another action": (
         WRITE + WRITTEN.replace("write", "read"),
         (
-            "{path}, line 2, field 'f': process 0 invoked write and completes read. "
-            "A completion repeats the action of its invocation"
+            "{path}, line 2, field 'f': process 0 invoked write but completed read. "
+            "A completion must have the same action as its invocation"
         ),
     ),
     "a completion of another key": (
         WRITE.replace("}", ',"key":"x"}') + WRITTEN.replace("}", ',"key":"y"}'),
         (
-            '{path}, line 2, field \'key\': process 0 asked for key "x" and completes "y". '
-            "A completion repeats the key of its invocation, or leaves it out"
+            '{path}, line 2, field \'key\': process 0 invoked on key "x" but completed on key "y". '
+            "A completion must have the same key as its invocation, or none"
         ),
     ),
     "no object": (
         WRITE + "[1]\n",
-        "{path}, line 2: not an object, but [1]. One JSON object a line is expected",
+        "{path}, line 2: expected an object, got [1]. Write one JSON object per line",
     ),
     "a header of the future": (
         '{"upheld":2}\n',
-        "{path}, line 1, field 'upheld': format 2; this upheld reads format 1",
+        "{path}, line 1, field 'upheld': unsupported format version 2; this release reads version 1",
     ),
     "a second header": (
         WRITE + '{"upheld":1}\n',
-        "{path}, line 2: a second header. Only the first line may be a header; split the file here",
+        "{path}, line 2: found a second header. Only the first line may be a header; split the file here",
     ),
     "a header with an unknown order": (
         '{"upheld":1,"order":"luck"}\n',
-        "{path}, line 1, field 'order': unknown: \"luck\". Use lines or time",
+        "{path}, line 1, field 'order': unknown value \"luck\". Use lines or time",
     ),
     "a header with a seed that is none": (
         '{"upheld":1,"seed":"7"}\n',
-        "{path}, line 1, field 'seed': \"7\" is no int",
+        "{path}, line 1, field 'seed': \"7\" is not of type int",
     ),
     "an order by times that are not there": (
         '{"upheld":1,"order":"time"}\n' + WRITE,
         (
-            "{path}, line 2, field 'time': the header orders by time, and this event has none. "
-            'Give every event of a client its time, or order by lines ("order":"lines")'
+            "{path}, line 2, field 'time': the event has no time, but the history is ordered by time. "
+            'Add a time to every client event, or order by line ("order":"lines")'
         ),
     ),
     "compressed data that ends too early": (
         gzip.compress((WRITE + WRITTEN).encode() * 1000)[:-20],
         (
-            "{path}: the compressed data is damaged or cut off "
+            "{path}: the compressed data is corrupt or truncated "
             "(Compressed file ended before the end-of-stream marker was reached). "
-            "Decompress it by hand (`gzip -dc`, `xz -dc`, `zstd -dc`) and read what is left"
+            "Decompress it manually (`gzip -dc`, `xz -dc`, `zstd -dc`) and check the part that is recovered"
         ),
     ),
     "a broken EDN map": (
         '{:process 0, :type :invoke, :f :get, :key "0", :value nil}\n{:process 0, :type\n',
-        "{path}, line 2: not one whole EDN value. A bracket or a quotation mark may be missing",
+        "{path}, line 2: expected exactly one complete EDN value. A bracket or a quotation mark may be missing",
     ),
     "a log with an unknown type": (
         "INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.util - 0\t:okay\t:read\tnil\n",
-        "{path}, line 2, field 'type': unknown type \"okay\". It is one of invoke, ok, fail, info",
+        "{path}, line 2, field 'type': unknown type \"okay\". Use one of invoke, ok, fail, info",
     ),
 }
 
@@ -321,7 +318,7 @@ def test_zstandard_is_read_by_whichever_library_there_is(
     path = file(tmp_path, packed, "history.jsonl.zst")
     monkeypatch.setattr(unpacking, "_ZSTD_LIBRARIES", [name])
     assert len(read_history(path)) == 4
-    with pytest.raises(MalformedHistory, match="damaged or cut off"):
+    with pytest.raises(MalformedHistory, match="corrupt or truncated"):
         read_history(file(tmp_path, packed[:-9], "damaged.zst"), format="jsonl")
 
 
@@ -348,7 +345,7 @@ def test_what_is_no_trace_is_refused(tmp_path: Path, content: str) -> None:
 
 def test_a_note_that_is_none_is_refused_with_its_line_and_field(tmp_path: Path) -> None:
     path = file(tmp_path, '{"upheld_trace":1,"nodes":["a"]}\n{"time":0,"node":"a","kind":"term","facts":3}\n')
-    with pytest.raises(MalformedHistory, match=r"line 2, field 'facts': missing, or no list"):
+    with pytest.raises(MalformedHistory, match=r"line 2, field 'facts': missing, or not of type list"):
         read_trace(path)
 
 
@@ -360,7 +357,7 @@ def test_lenient_leaves_a_torn_line_out_and_says_so(tmp_path: Path) -> None:
     (write,) = history.operations
     assert write.is_pending
     assert len(history.notes) == 1
-    assert history.notes[0].startswith("left out: line 2: the last line is torn")
+    assert history.notes[0].startswith("skipped: line 2: the last line is truncated")
 
 
 def test_lenient_leaves_a_completion_without_an_invocation_out_and_says_so(tmp_path: Path) -> None:
@@ -368,7 +365,7 @@ def test_lenient_leaves_a_completion_without_an_invocation_out_and_says_so(tmp_p
         file(tmp_path, '{"process":9,"type":"ok","f":"read","value":null}\n' + WRITE + WRITTEN), lenient=True
     )
     assert [operation.process for operation in history.operations] == [0]
-    assert history.notes == ("left out: line 1, field 'process': process 9 completes read without an invocation",)
+    assert history.notes == ("skipped: line 1, field 'process': process 9 completed read without an invocation",)
 
 
 def test_an_operation_whose_completion_was_left_out_is_pending(tmp_path: Path) -> None:
@@ -380,11 +377,11 @@ def test_an_operation_whose_completion_was_left_out_is_pending(tmp_path: Path) -
     write, read = history.operations
     assert (write.outcome, write.ended) == (Kind.INFO, None)
     assert read.result == 7
-    assert any("its write is taken as pending" in note for note in history.notes)
+    assert any("its write is treated as pending" in note for note in history.notes)
 
 
 def test_lenient_reading_does_not_excuse_two_open_operations(tmp_path: Path) -> None:
-    with pytest.raises(MalformedHistory, match="while its write is open"):
+    with pytest.raises(MalformedHistory, match="while its write was still open"):
         read_history(file(tmp_path, WRITE + WRITE), lenient=True)
 
 
@@ -397,7 +394,7 @@ def test_a_line_of_100_megabytes_is_refused_before_it_is_read(tmp_path: Path) ->
         read_history(path)
     assert str(caught.value) == (
         f"{path}, line 2: the line has more bytes than 16,777,216 (limit line_bytes_max). "
-        "If it is meant to be so, raise the limit with Limits(line_bytes_max=...)"
+        "If this is intended, raise the limit with Limits(line_bytes_max=...)"
     )
 
 

@@ -73,9 +73,9 @@ def test_a_zip_file_may_hold_other_things_than_the_one_history(tmp_path: Path) -
 @pytest.mark.parametrize(
     ("files", "complaint"),
     [
-        ({"a.jsonl": PLAIN, "b.jsonl": PLAIN}, "a zip file with 2 histories in it: a.jsonl, b.jsonl. Unpack it"),
-        ({"a.txt": "a\n", "b.txt": "b\n"}, "a zip file with no history in it"),
-        ({"xl/workbook.xml": "<x/>", "b": ""}, "a spreadsheet. Save the sheet with the events as CSV"),
+        ({"a.jsonl": PLAIN, "b.jsonl": PLAIN}, "the zip file contains 2 histories: a.jsonl, b.jsonl. Extract it"),
+        ({"a.txt": "a\n", "b.txt": "b\n"}, "the zip file contains no history"),
+        ({"xl/workbook.xml": "<x/>", "b": ""}, "cannot read spreadsheets. Save the sheet with the events as CSV"),
     ],
 )
 def test_a_zip_file_without_one_history_says_what_to_do(tmp_path: Path, files: dict[str, str], complaint: str) -> None:
@@ -87,7 +87,7 @@ def test_a_zip_file_without_one_history_says_what_to_do(tmp_path: Path, files: d
 @pytest.mark.parametrize("pack", [lzma.compress, bz2.compress, lambda told: zipped(a=told)])
 def test_what_is_packed_and_cut_off_is_damaged(tmp_path: Path, pack: Callable[[bytes], bytes]) -> None:
     packed = pack((PLAIN * 2000).encode())
-    with pytest.raises(MalformedHistory, match="damaged or cut off"):
+    with pytest.raises(MalformedHistory, match="corrupt or truncated"):
         read_history(file(tmp_path, packed[: len(packed) // 2]))
 
 
@@ -109,7 +109,7 @@ def test_an_old_code_page_keeps_equal_texts_equal(tmp_path: Path, encoding: str)
     path = file(tmp_path, PLAIN.encode(encoding))
     history = read_history(path)
     assert isinstance(assess(history).verdict, Upheld)
-    assert history.notes == ("not in UTF-8, and taken for windows-1252; --encoding names another",)
+    assert history.notes == ("the file is not UTF-8 and was read as windows-1252; pass --encoding to override",)
     assert read_history(path, encoding=encoding) == HISTORY
 
 
@@ -141,13 +141,13 @@ def test_files_in_several_encodings_that_were_joined_are_refused(tmp_path: Path)
     with pytest.raises(MalformedHistory, match="line 5: not UTF-8 at byte"):
         read_history(file(tmp_path, PLAIN.encode() + PLAIN.encode("cp1252")))
     far = '{"process":0,"type":"info","f":"é"}\n' + '{"process":0,"type":"info","f":"e"}\n' * 50_000
-    with pytest.raises(MalformedHistory, match="not in windows-1252, or in several encodings"):
+    with pytest.raises(MalformedHistory, match="not in windows-1252, or mixes encodings"):
         read_history(file(tmp_path, far.encode("cp1252") + PLAIN.encode()))
 
 
 def test_an_encoding_has_a_name_that_is_known(tmp_path: Path) -> None:
     for name in ("klingon", "hex"):
-        with pytest.raises(UsageError, match=f"there is no encoding '{name}'; say cp1252"):
+        with pytest.raises(UsageError, match=f"unknown encoding '{name}'; try cp1252"):
             read_history(file(tmp_path, PLAIN), encoding=name)
 
 
@@ -182,7 +182,7 @@ def test_events_are_found_in_what_a_logger_writes(tmp_path: Path, lines: list[st
     history = read_history(file(tmp_path, "\n".join([other, *lines[:2], other, *lines[2:]]) + "\n"))
     assert history == HISTORY
     assert list(history.lines) == [2, 3, 5, 6]
-    assert history.notes == ("passed over 2 lines of the log that are no events",)
+    assert history.notes == ("ignored 2 log lines that are not events",)
 
 
 @pytest.mark.parametrize("lines", [SHORT, JEPSEN], ids=["short", "jepsen"])
@@ -228,12 +228,12 @@ def test_a_banner_is_left_out_where_that_is_allowed(tmp_path: Path) -> None:
     with pytest.raises(MalformedHistory) as caught:
         read_history(path)
     assert str(caught.value) == (
-        f"{path}, line 1: no event; the history begins in line 3. --lenient leaves out what stands before it"
+        f"{path}, line 1: not an event; the history starts on line 3. Pass --lenient to skip the lines before it"
     )
     history = read_history(path, lenient=True)
     assert history == HISTORY
     assert list(history.lines) == [3, 4, 5, 6]
-    assert history.notes[0].startswith("left out: line 1: no event; the history begins in line 3")
+    assert history.notes[0].startswith("skipped: line 1: not an event; the history starts on line 3")
 
 
 @pytest.mark.parametrize("indent", [None, 1])
@@ -267,7 +267,7 @@ def test_what_is_wrong_in_an_array_names_the_event(tmp_path: Path, indent: int |
 
 
 def test_what_does_not_fit_in_an_array_of_one_line_names_the_event(tmp_path: Path) -> None:
-    with pytest.raises(MalformedHistory, match="line 1, event 3, field 'process': process 1 completes read without"):
+    with pytest.raises(MalformedHistory, match="line 1, event 3, field 'process': process 1 completed read without"):
         read_history(file(tmp_path, json.dumps([*EVENTS[:2], EVENTS[3]])))
 
 
@@ -309,11 +309,13 @@ def test_a_value_that_may_go_on_is_not_believed_at_the_end_of_a_file_without_a_l
     written = [before + line.replace("7", "1234") for line in lines]
     assert read_history(file(tmp_path, "\n".join(written))).operations[1].result == 1234
     path = file(tmp_path, "\n".join(written)[:-2])
-    with pytest.raises(MalformedHistory, match="line 4: the last line is torn, or lacks its end: 12 may be a part of"):
+    with pytest.raises(
+        MalformedHistory, match="line 4: the last line has no newline and may be truncated: 12 may be the start of"
+    ):
         read_history(path)
     lenient = read_history(path, lenient=True)
     assert lenient.operations[1].result == 1234
-    assert "12 is taken for 1234, since no other value begins so" in lenient.notes[-1]
+    assert "12 is read as 1234, the only value with that prefix" in lenient.notes[-1]
 
 
 def test_a_lenient_reader_leaves_out_what_may_be_either_of_two(tmp_path: Path) -> None:
@@ -358,7 +360,7 @@ def test_what_cannot_be_a_part_of_something_else_is_believed(tmp_path: Path, las
 )
 def test_what_may_have_been_longer_is_asked_for(tmp_path: Path, before: str, last: str) -> None:
     """A null, a time that goes on, a read, and a count of which nobody said anything."""
-    with pytest.raises(MalformedHistory, match="the last line is torn"):
+    with pytest.raises(MalformedHistory, match="the last line .*truncated"):
         read_history(file(tmp_path, before + last))
 
 

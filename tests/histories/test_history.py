@@ -76,7 +76,7 @@ def test_objects_are_equal_whatever_the_order_of_their_keys() -> None:
     ids=lambda value: type(value).__name__,
 )
 def test_what_is_no_json_is_no_value(value: object) -> None:
-    with pytest.raises(MalformedHistory, match="no JSON value"):
+    with pytest.raises(MalformedHistory, match="not a JSON value"):
         freeze(value)
 
 
@@ -240,7 +240,7 @@ def _walk(told: list[tuple[int, Kind]]) -> set[tuple[int, int | None]] | None:
 
 def test_a_complaint_without_a_file_names_the_line_of_the_event() -> None:
     with pytest.raises(
-        MalformedHistory, match=r"^line 2, field 'process': process 0 invokes read while its write is open"
+        MalformedHistory, match=r"^line 2, field 'process': process 0 invoked read while its write was still open"
     ):
         parse("0 invoke write 1\n0 invoke read").operations  # noqa: B018  # it is what raises
 

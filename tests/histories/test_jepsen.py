@@ -85,7 +85,7 @@ KEYED = """
 def test_pairs_are_keys_with_values_where_nothing_else_makes_sense(tmp_path: Path) -> None:
     history = read(tmp_path, KEYED)
     assert render(history) == "0 invoke cas x: [1,2]\n0 fail cas x: [1,2]\n1 invoke read y: null\n1 ok read y: 3\n"
-    assert history.notes == ("every value is a pair, and taken for a key and its value",)
+    assert history.notes == ("every value is a pair, so each is read as [key value]",)
 
 
 def test_the_tag_of_a_key_is_believed(tmp_path: Path) -> None:
@@ -120,7 +120,7 @@ def test_operations_of_nobody_are_all_concurrent(tmp_path: Path) -> None:
     assert not write.precedes(read_)
     assert (read_.result, read_.session, pending.is_pending) == ((("r", 1, None),), 1, True)
     assert history.notes == (
-        "no event names its process: each operation is a session of its own, begun when all began",
+        "no event has a process: each operation is treated as its own session, invoked at the start of the history",
     )
 
 
@@ -136,14 +136,14 @@ def test_one_event_without_a_process_among_others_is_refused(tmp_path: Path) -> 
 # --- what is refused, and what may be left out
 
 BAD = {
-    "{:type :invoke, :process 0, :f :read}\n{:type :ok, :process 0": "line 2: the last event has no end",
-    "[{:type :invoke, :process 0, :f :read}": "the last event has no end",
-    "{:type :invoke, :process 0, :f :read}\n{:type :ok :process}": "line 2: a map with a key and no value",
-    "{:type :invoke, :process 0, :f :read}\n]": "line 2: ']' closes nothing",
+    "{:type :invoke, :process 0, :f :read}\n{:type :ok, :process 0": "line 2: the last event is incomplete",
+    "[{:type :invoke, :process 0, :f :read}": "the last event is incomplete",
+    "{:type :invoke, :process 0, :f :read}\n{:type :ok :process}": "line 2: a map has a key without a value",
+    "{:type :invoke, :process 0, :f :read}\n]": "line 2: unmatched ']'",
     "{:type :invoke, :process 0, :f :read}\n7": "line 2: not a map",
     "{:type :invoke, :process 0, :f :read}\n{:type :done, :process 0}": "line 2, field 'type': unknown type",
     "{:type :invoke, :f :read}": "line 1, field 'process': missing",
-    '{:type :invoke, :process 0, :f :read, :a 1, "a" 2}': "line 1: a map has two keys that JSON writes in the same way",
+    '{:type :invoke, :process 0, :f :read, :a 1, "a" 2}': "line 1: a map has two keys that are equal as JSON",
 }
 
 
@@ -158,7 +158,7 @@ def test_lenient_leaves_out_the_broken_event_and_goes_on(tmp_path: Path) -> None
     told = "{:type :invoke, :process 0, :f :write, :value 1}\n"
     history = read(tmp_path, told + "{:type :ok, :process 0, :f [\n" + told.replace("0", "1") + "{:typ", lenient=True)
     assert [event.process for event in history] == [0, 1]
-    assert [note[:30] for note in history.notes] == ["left out: line 2: an event wit", "left out: line 4: the last eve"]
+    assert [note[:30] for note in history.notes] == ["skipped: line 2: the event is ", "skipped: line 4: the last even"]
 
 
 def test_an_event_that_never_ends_is_not_taken_in(tmp_path: Path) -> None:
@@ -190,7 +190,7 @@ def test_the_text_for_people_has_the_error_after_the_value(tmp_path: Path) -> No
         "nemesis info start-partition majority",
         '0 info write 7 error="Connection lost: n1"',
     ]
-    assert history.notes == ("passed over 1 lines of the log that are no events",)
+    assert history.notes == ("ignored 1 log lines that are not events",)
 
 
 def test_the_log_of_a_test_names_the_worker_first(tmp_path: Path) -> None:

@@ -127,7 +127,7 @@ def test_lines_of_other_loggers_are_passed_over_and_counted(tmp_path: Path) -> N
     history = read_history(path)
     assert len(history) == 1
     assert history.lines[0] == 2
-    assert history.notes == ("passed over 2 lines of the log that are no events",)
+    assert history.notes == ("ignored 2 log lines that are not events",)
 
 
 @pytest.mark.parametrize(
@@ -177,7 +177,7 @@ def test_a_log_whose_last_line_has_no_end_may_hold_lines_of_other_loggers(tmp_pa
 def test_a_torn_last_line_of_a_log_is_not_passed_over(tmp_path: Path) -> None:
     path = tmp_path / "jepsen.log"
     path.write_text("INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.ut")
-    with pytest.raises(MalformedHistory, match="line 2: the last line is torn"):
+    with pytest.raises(MalformedHistory, match="line 2: the last line is truncated"):
         read_history(path)
 
 

@@ -120,7 +120,7 @@ def test_an_answer_that_comes_after_an_info_is_a_note_and_the_operation_stays_pe
     history = parse("0 invoke write 1\n0 info write\n0 fail write\n1 invoke read\n1 ok read 1")
     write, _ = history.operations
     assert write.is_pending
-    assert history.remarks == ("process 0 answers after its info; it stays pending",)
+    assert history.remarks == ("process 0 completes an operation after its info; it stays pending",)
     assert isinstance(check_linearizability(history, Register()), Upheld)
 
 
@@ -165,7 +165,7 @@ def test_null_in_an_ok_read_observes_absence() -> None:
 
 
 def test_a_read_without_a_value_is_malformed() -> None:
-    with pytest.raises(MalformedHistory, match="does not say what it saw"):
+    with pytest.raises(MalformedHistory, match="without a value"):
         parse("0 invoke read\n0 ok read").operations  # noqa: B018  # it is what raises
 
 
@@ -187,7 +187,7 @@ def test_without_a_read_of_null_the_choice_makes_no_difference() -> None:
 
 
 def test_a_process_does_one_thing_at_a_time() -> None:
-    with pytest.raises(MalformedHistory, match="process 0 invokes read while its write is open"):
+    with pytest.raises(MalformedHistory, match="process 0 invoked read while its write was still open"):
         parse("0 invoke write 1\n0 invoke read").operations  # noqa: B018  # it is what raises
 
 
@@ -196,7 +196,7 @@ def test_a_process_that_goes_on_after_its_info_is_a_note() -> None:
     write, read = history.operations
     assert write.is_pending
     assert not write.precedes(read)
-    assert history.remarks == ("process 0 goes on after its info",)
+    assert history.remarks == ("process 0 is reused after its info",)
 
 
 def test_the_session_is_the_process_unless_it_is_said_otherwise() -> None:

@@ -25,7 +25,7 @@ IN_ORDER = """0 invoke write 1
 0 invoke write 2 x=3
 0 info write 2 error=timeout
 """
-INDEXED = "the lines are not in the order of their index; the index is taken for the order"
+INDEXED = "the lines are not in index order; events were sorted by index"
 
 LOGS = """{"process":0,"type":"invoke","f":"write","value":1,"time":1}
 {"process":0,"type":"ok","f":"write","time":5}
@@ -79,4 +79,4 @@ def test_joined_logs_are_ordered_by_time_when_somebody_says_so(tmp_path: Path) -
         history = read_history(file(tmp_path, late), order="time", clock_error_ns=error_ns)
         write, read = history.operations
         assert write.precedes(read) is is_before
-        assert ("as if one clock" in "".join(history.remarks)) is (error_ns is None)
+        assert ("assumed to come from one clock" in "".join(history.remarks)) is (error_ns is None)

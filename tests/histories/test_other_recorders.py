@@ -85,7 +85,7 @@ def test_a_call_and_its_return_meet_by_their_id(tmp_path: Path) -> None:
 
 
 def test_an_operation_whose_name_nobody_knows_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(MalformedHistory, match=r"line 1, field 'Input': true may be any operation. Write its name"):
+    with pytest.raises(MalformedHistory, match=r"line 1, field 'Input': unknown operation code true. Write its name"):
         read(tmp_path, [called(0, {"Op": True, "Value": 1}, {"Value": 1}, 1, 2)])
 
 
@@ -129,7 +129,7 @@ def test_a_range_tells_of_each_key_what_it_holds(tmp_path: Path) -> None:
     )
     reads = [(operation.key, operation.result) for operation in history.operations if operation.action == "get"]
     assert reads == [("a", "1"), ("b", None), ("a", "1")]
-    assert "passed over 1 reads of old revisions" in history.notes
+    assert "ignored 1 reads of old revisions" in history.notes
 
 
 def test_a_transaction_does_what_its_answer_says(tmp_path: Path) -> None:
@@ -180,7 +180,7 @@ def test_a_span_is_an_operation_with_its_attributes(tmp_path: Path) -> None:
     other = exported(span("get", 5, 6, key="x", result=1), span("serve", 5, 6, kind=2), client="B")
     history = read(tmp_path, [one, other])
     assert told(history) == ['process A: put("x", 1)', 'process A: put("x", 2) -> ?', 'process B: get("x") -> 1']
-    assert "passed over 1 spans that are no operations of clients" in history.notes
+    assert "ignored 1 spans that are not client operations" in history.notes
 
 
 def test_attributes_with_other_names_are_named(tmp_path: Path) -> None:
@@ -192,5 +192,5 @@ def test_attributes_with_other_names_are_named(tmp_path: Path) -> None:
 
 
 def test_spans_that_name_nobody_are_asked_who_it_was(tmp_path: Path) -> None:
-    with pytest.raises(MalformedHistory, match=r"no column says who did it. .* the columns are app.who"):
+    with pytest.raises(MalformedHistory, match=r"no column found for the client. .* the columns are app.who"):
         read(tmp_path, [exported(span("put", 1, 2, app__who="A"))])

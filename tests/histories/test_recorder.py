@@ -129,7 +129,7 @@ def test_a_read_that_does_not_say_what_it_saw_is_no_observation(path: Path) -> N
 def test_a_result_that_is_no_value_leaves_the_operation_pending(path: Path) -> None:
     with (
         record(path) as recorder,
-        pytest.raises(UsageError, match="no JSON value"),
+        pytest.raises(UsageError, match="not a JSON value"),
         recorder.operation(process=0, action="take") as operation,
     ):
         operation.result = object()
@@ -139,7 +139,7 @@ def test_a_result_that_is_no_value_leaves_the_operation_pending(path: Path) -> N
 def test_an_argument_that_is_no_value_is_refused_before_anything_happens(path: Path) -> None:
     with record(path) as recorder:
         with (
-            pytest.raises(UsageError, match="no JSON value"),
+            pytest.raises(UsageError, match="not a JSON value"),
             recorder.operation(process=0, action="put", argument=b"1"),
         ):
             pytest.fail("the body must not run")
@@ -269,7 +269,7 @@ def test_a_clock_of_ones_own_leaves_nothing_of_the_wall_in_the_file(path: Path) 
 def test_a_recording_is_never_written_over(path: Path) -> None:
     record(path).close()
     before = path.read_bytes()
-    with pytest.raises(UsageError, match="there is a recording already"):
+    with pytest.raises(UsageError, match="the file already holds a recording"):
         record(path)
     assert path.read_bytes() == before
 
@@ -283,7 +283,7 @@ def test_a_recording_that_has_ended_takes_nothing_more(path: Path) -> None:
 
 
 def test_a_place_that_cannot_be_written_is_said(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="cannot be recorded into: No such file or directory"):
+    with pytest.raises(UsageError, match="cannot write the recording: No such file or directory"):
         record(tmp_path / "missing" / "history.jsonl")
 
 
@@ -421,7 +421,7 @@ def test_only_a_recording_can_be_joined(path: Path) -> None:
     with pytest.raises(UsageError, match="No such file"):
         record(path, join=True)
     path.write_text('{"upheld":1}\n')
-    with pytest.raises(UsageError, match="does not tell when the recording began"):
+    with pytest.raises(UsageError, match="has no start time for the recording"):
         record(path, join=True)
     record(path, join=True, clock=lambda: 0).close()
 

@@ -119,7 +119,7 @@ def test_the_whole_corpus_survives_every_format(tmp_path: Path, name: str) -> No
 
 
 def test_a_history_without_events_has_no_place_for_its_header_in_jepsens_formats(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="write JSON Lines"):
+    with pytest.raises(UsageError, match="use JSON Lines"):
         write_history(History.of_events([], header=Header(system="chat")), tmp_path / "history.edn", format="edn")
 
 

@@ -74,11 +74,11 @@ def test_other_names_are_named(tmp_path: Path) -> None:
     [
         (
             OPERATIONS.replace("client", "machine"),
-            "no column says who did it. Call it process, client, worker, thread, or",
+            "no column found for the client. Name it one of process, client, worker, thread, or",
         ),
         (
             OPERATIONS.replace("operation", "did"),
-            "no column says what was done. Call it f, action, op, operation, or name it",
+            "no column found for the operation's name. Name it one of f, action, op, operation, or pass",
         ),
         (OPERATIONS.replace("end", "to"), "--columns"),
     ],
@@ -91,7 +91,7 @@ def test_what_no_column_says_is_asked_for(tmp_path: Path, text: str, says: str) 
 def test_a_wrong_name_is_answered_with_those_that_there_are(tmp_path: Path) -> None:
     with pytest.raises(MalformedHistory, match=r"there is no column 'who'\. The columns are client, operation, key"):
         read(tmp_path, OPERATIONS, columns={"process": "who"})
-    with pytest.raises(UsageError, match="'colour' is none of them"):
+    with pytest.raises(UsageError, match="unknown column role 'colour'"):
         read(tmp_path, OPERATIONS, columns={"colour": "client"})
 
 
@@ -107,7 +107,7 @@ def test_columns_without_names_are_known_by_their_number(tmp_path: Path) -> None
 
 @pytest.mark.parametrize("start", ["100", "2026-03-01 10:00:00"])
 def test_where_no_row_names_the_columns_somebody_has_to(tmp_path: Path, start: str) -> None:
-    with pytest.raises(MalformedHistory, match=r"no row names the columns\. Write .* --columns process=1,action=2"):
+    with pytest.raises(MalformedHistory, match=r"the table has no header row\. Add .* --columns process=1,action=2"):
         read(tmp_path, f"A,put,1,{start},300\nB,get,1,{start},300\n")
 
 
@@ -122,7 +122,7 @@ def test_operations_that_name_nobody_are_clients_of_their_own() -> None:
     rows = {"op": ["put", "get"], "value": [1, None], "result": [None, 1], "start": [1, 2], "end": [5, 6]}
     history = History.from_table(rows)
     assert len(history.clients) == 2
-    assert "no column says who did it: each operation is a client of its own" in history.notes
+    assert "no process column: each operation is treated as its own client" in history.notes
 
 
 @pytest.mark.parametrize(
@@ -201,7 +201,9 @@ def test_a_table_may_be_drawn(tmp_path: Path, program: str) -> None:
 
 def test_a_row_that_is_too_long_is_named(tmp_path: Path) -> None:
     text = OPERATIONS.replace(";", ",").replace("7", "7,5")
-    with pytest.raises(MalformedHistory, match=r"table.csv, line 3: 8 cells below 7 names. Put a cell"):
+    with pytest.raises(
+        MalformedHistory, match=r"table.csv, line 3: the row has 8 cells, but the header has 7. Quote any cell"
+    ):
         read(tmp_path, text)
     assert len(read(tmp_path, text, lenient=True)) == 2
 
@@ -217,7 +219,7 @@ TORN = {
 
 @pytest.mark.parametrize("text", TORN)
 def test_a_torn_last_value_is_no_other_value(tmp_path: Path, text: str) -> None:
-    with pytest.raises(MalformedHistory, match="the last line is torn"):
+    with pytest.raises(MalformedHistory, match="the last line is truncated"):
         read(tmp_path, text)
     assert [each.result for each in read(tmp_path, text, lenient=True).operations] == TORN[text]
 
@@ -249,7 +251,11 @@ def test_a_cell_is_the_value_that_it_spells(tmp_path: Path, cell: str, value: An
 
 @pytest.mark.parametrize(
     ("cell", "says"),
-    [("1.77236E+12", "lost digits in a spreadsheet"), ("2E+12", "lost digits"), ("#REF!", "of a broken formula")],
+    [
+        ("1.77236E+12", "lost digits in a spreadsheet"),
+        ("2E+12", "lost digits"),
+        ("#REF!", "is a spreadsheet formula error"),
+    ],
 )
 def test_what_a_spreadsheet_damaged_is_no_value(tmp_path: Path, cell: str, says: str) -> None:
     with pytest.raises(MalformedHistory, match=rf"line 2, field 'value': {re.escape(cell)} .*{says}"):
@@ -305,16 +311,16 @@ def test_a_read_may_have_what_it_saw_as_its_value(tmp_path: Path) -> None:
         ("1772359200100000", "1772359200200000", "start,end", "microseconds since 1970"),
         ("1772359200100000000", "1772359200200000000", "start,end", "nanoseconds since 1970"),
         ("1,772,359,200,100", "1,772,359,200,200", "start,end", "milliseconds since 1970"),
-        ("900.000.000", "1.000.000.000", "start,end", "nanoseconds; a name such as start_ms tells others"),
-        ("0.1", "0.2", "start,end", "seconds; a name such as start_ms tells others"),
+        ("900.000.000", "1.000.000.000", "start,end", "nanoseconds; for another unit, name the column like start_ms"),
+        ("0.1", "0.2", "start,end", "seconds; for another unit, name the column like start_ms"),
         ("100", "200", "start_ms,end_ms", "milliseconds"),
-        ("100000000", "200000000", "start,end", "nanoseconds; a name such as start_ms tells others"),
+        ("100000000", "200000000", "start,end", "nanoseconds; for another unit, name the column like start_ms"),
     ],
 )
 def test_times_are_understood_and_a_note_says_how(tmp_path: Path, start: str, end: str, names: str, note: str) -> None:
     history = read(tmp_path, f'client,op,value,{names}\nA,put,1,"{start}","{end}"\n')
     assert history[1].time - history[0].time == 100_000_000
-    assert f"times are taken for {note}" in history.notes
+    assert f"times are read as {note}" in history.notes
 
 
 def test_what_comes_first_in_a_date_may_be_said(tmp_path: Path) -> None:
@@ -341,29 +347,31 @@ def test_a_duration_tells_what_is_missing_and_units_may_differ(
 
 def test_whether_a_time_was_the_begin_or_the_end_is_asked_for(tmp_path: Path) -> None:
     text = "timestamp,client,op,value,latency_ms\n1,A,put,1,5\n"
-    with pytest.raises(MalformedHistory, match=r"no column says when an operation began.* --columns start=NAME"):
+    with pytest.raises(MalformedHistory, match=r"no column found for the start time.* --columns start=NAME"):
         read(tmp_path, text)
     assert len(read(tmp_path, text, columns={"start": "timestamp"})) == 2
-    with pytest.raises(MalformedHistory, match=r"field 'latency': in no known unit. Call the column latency_ms"):
+    with pytest.raises(
+        MalformedHistory, match=r"field 'latency': the unit of the duration is unknown. Name the column latency_ms"
+    ):
         read(tmp_path, "start,client,op,value,latency\n2026-03-01 10:00,A,put,1,5\n")
 
 
 @pytest.mark.parametrize(
     ("start", "end", "says"),
     [
-        ("soon", "later", "line 2, field 'start': 'soon' is no time. Write 2026-03-01"),
-        ("3", "2", "line 2, field 'end': it ends before it begins"),
-        ("1" * 5000, "2", "is no time"),
-        ("9" * 25, "9" * 26, "is no time"),
-        ("", "2", "line 2, field 'start': it does not say when it began"),
-        ("900", "1.200", "'1.200' may be 1.200 or 1200"),
-        ("2026-02-30 10:00", "2026-03-01 10:00", "is no time"),
+        ("soon", "later", "line 2, field 'start': 'soon' is not a valid time. Use dates like 2026-03-01"),
+        ("3", "2", "line 2, field 'end': the operation ends before it starts"),
+        ("1" * 5000, "2", "is not a valid time"),
+        ("9" * 25, "9" * 26, "is not a valid time"),
+        ("", "2", "line 2, field 'start': the start time is missing"),
+        ("900", "1.200", "'1.200' is ambiguous: it may be 1.200 or 1200"),
+        ("2026-02-30 10:00", "2026-03-01 10:00", "is not a valid time"),
         (
             "3/1/2026 10:00",
             "3/2/2026 10:01",
-            "3/1/2026 may begin with the day or with the month. Say which: --dates day",
+            "3/1/2026 is ambiguous: the day or the month may come first. Pass --dates day",
         ),
-        ("13/1/2026 10:00", "1/13/2026 10:01", "'1/13/2026 10:01' is no time"),
+        ("13/1/2026 10:00", "1/13/2026 10:01", "'1/13/2026 10:01' is not a valid time"),
         ("1.77E+12", "1.77E+12", "1.77E[+]12 lost digits in a spreadsheet"),
         ("00:00.1", "00:00.2", "'00:00.1' lost its hours in a spreadsheet. Format the column as yyyy-mm-dd"),
     ],
@@ -386,7 +394,7 @@ def test_what_ends_as_another_begins_overlaps_it(tmp_path: Path) -> None:
 def test_a_client_that_does_several_things_at_once_is_several_clients(tmp_path: Path) -> None:
     history = read(tmp_path, "client,op,value,start,end\nA,put,1,1,9\nA,put,2,2,3\nA,put,3,4,5\nA,put,4,4,6\n")
     assert [operation.process for operation in history.operations] == ["A", "A/2", "A/2", "A/3"]
-    assert "A did several things at once: each is taken for several clients" in history.notes
+    assert "client A ran overlapping operations: each such client is split into several" in history.notes
 
 
 def test_operations_keep_their_order_whatever_the_order_of_rows() -> None:
@@ -430,7 +438,7 @@ def test_a_log_of_objects_may_have_others_among_them(tmp_path: Path) -> None:
     other = '{"level":"info","msg":"connected"}\n'
     history = read(tmp_path, other + "\n".join(OBJECTS) + "\n" + other)
     assert history == parse(TOLD)
-    assert "passed over 2 lines of the log that are no events" in history.notes
+    assert "ignored 2 log lines that are not events" in history.notes
 
 
 def test_an_operation_in_a_log_may_have_no_end(tmp_path: Path) -> None:
@@ -456,7 +464,7 @@ def test_other_names_in_a_log_are_named(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("time", [float("inf"), 10**400, -(2**70), "x", [1], True])
 def test_a_time_that_is_none_is_refused(time: Any) -> None:
-    with pytest.raises(MalformedHistory, match="is no time"):
+    with pytest.raises(MalformedHistory, match="is not a valid time"):
         History.from_table({"client": [0], "op": ["get"], "start": [time], "end": [2]})
 
 
@@ -485,5 +493,5 @@ def test_frames_of_libraries_are_read(library: str) -> None:
 
 @pytest.mark.parametrize("table", [7, [1, 2], "x", {"op": ["get"], "start": [1, 2], "end": [3]}])
 def test_what_is_no_table_is_refused(table: Any) -> None:
-    with pytest.raises(UsageError, match=r"no table|no such file|cannot be read"):
+    with pytest.raises(UsageError, match=r"not a table|columns differ in length|no such file|cannot be read"):
         read_history(table)

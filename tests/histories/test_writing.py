@@ -74,7 +74,7 @@ def test_a_link_stays_one_and_a_private_file_private(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["a.tgz", "a.jsonl.xz", "a.zip"])
 def test_no_name_promises_what_is_not_in_the_file(tmp_path: Path, name: str) -> None:
-    with pytest.raises(UsageError, match=r"is written; end the name in \.gz or \.zst"):
+    with pytest.raises(UsageError, match=r"cannot write .* files; use \.gz or \.zst"):
         write_history(HISTORY, tmp_path / name)
     assert list(tmp_path.iterdir()) == []
 

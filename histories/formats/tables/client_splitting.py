@@ -75,7 +75,7 @@ def _split_clients(
         result.put({**page, "process": process})
     assert first is not None, "a busy client has an operation"
     others = f"and {len(busy) - 1} others " if len(busy) > 1 else ""
-    draft.notes.append(f"{first[1]} {others}ran overlapping operations: each such client is split into several")
+    draft.notes.append(f"client {first[1]} {others}ran overlapping operations: each such client is split into several")
     return result
 
 

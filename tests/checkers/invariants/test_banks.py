@@ -48,10 +48,10 @@ def test_without_a_total_reads_are_held_against_the_first() -> None:
     assert outcome(Bank().check(one)) == "undecided"
     other = reads('{"a":1,"b":2}', '{"a":3}', '{"a":2,"b":2}', header=no_header)
     assert story(Bank().check(other)) == (
-        "The first of these reads adds up to 3, the other to 4:\n"
+        "The first of these reads adds up to 3, but the second to 4:\n"
         '  events 0 to 1, process 0: read() -> {"a":1,"b":2}\n'
         '  events 4 to 5, process 0: read() -> {"a":2,"b":2}\n'
-        "Transfers move money between accounts: the total stays, and no account pays what it does not have."
+        "Transfers move money between accounts: the total is constant, and no account is overdrawn."
     )
 
 

@@ -54,10 +54,10 @@ def test_a_read_is_a_sum_that_can_be(text: str, expected: str) -> None:
 def test_the_story_needs_no_more_additions_than_prove_it() -> None:
     text = "".join(f"0 invoke add {delta}\n0 ok add\n" for delta in (1, 5, 2)) + "1 invoke read\n1 ok read 4\n"
     assert story(Counter().check(parse(text))) == (
-        "4 is read, where only 8 could be:\n"
+        "A read returned 4, but must return 8:\n"
         "  events 2 to 3, process 0: add(5)\n"
         "  events 6 to 7, process 1: read() -> 4\n"
-        "A read counts each addition that had ended before it, none that began after it or failed, and any others or not."
+        "A read must count every addition that completed before it, and none that failed or began after it; others are optional."
     )
 
 
@@ -75,7 +75,7 @@ def test_a_read_of_null_may_be_said_to_tell_nothing() -> None:
 
 @pytest.mark.parametrize("text", ["0 invoke add x\n0 ok add\n", "0 invoke read\n0 ok read 1.5\n"])
 def test_counters_count_in_integers(text: str) -> None:
-    with pytest.raises(MalformedHistory, match="as an integer"):
+    with pytest.raises(MalformedHistory, match="must have an integer"):
         Counter().check(parse(text))
 
 

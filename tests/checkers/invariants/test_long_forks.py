@@ -56,12 +56,12 @@ def test_two_reads_see_two_writes_in_the_same_order(text: str, expected: str) ->
 
 def test_the_story_shows_writes_and_reads() -> None:
     assert story(LongFork().check(history("w(x); w(y); r(x=1,y); r(x,y=1)"))) == (
-        'One read shows the write of "x" and not that of "y", the other that of "y" and not that of "x":\n'
+        'One read saw the write of "x" but not of "y"; the other saw the write of "y" but not of "x":\n'
         '  events 0 to 1, process 0: txn([["w","x",1]]) -> [["w","x",1]]\n'
         '  events 2 to 3, process 1: txn([["w","y",1]]) -> [["w","y",1]]\n'
         '  events 4 to 5, process 2: txn([["r","x",null],["r","y",null]]) -> [["r","x",1],["r","y",null]]\n'
         '  events 6 to 7, process 3: txn([["r","x",null],["r","y",null]]) -> [["r","x",null],["r","y",1]]\n'
-        "All observers see two writes in the same order."
+        "All reads must observe any two writes in the same order."
     )
 
 
@@ -81,7 +81,7 @@ def test_who_writes_a_key_is_no_observer_of_it() -> None:
 
 
 def test_other_steps_are_no_transaction_of_reads_and_writes() -> None:
-    with pytest.raises(MalformedHistory, match="no transaction of reads and writes"):
+    with pytest.raises(MalformedHistory, match="not a transaction of reads and writes"):
         LongFork().check(parse('0 invoke txn [["append","x",1]]\n0 ok txn [["append","x",1]]\n'))
 
 

@@ -61,16 +61,16 @@ def test_answers_that_contradict_each_other_are_told_with_what_came_before_what(
         """
     )
     assert story(GrowOnly().check(history)).splitlines() == [
-        "No order explains these operations:",
+        "These operations have no valid order:",
         '  event 0, process 0: create(["a",1]) -> ?',
         '  events 2 to 4, process 2: list() -> [["a",1]]',
         '  event 1, process 1: create(["b",2]) -> ?',
         '  events 3 to 5, process 3: list() -> [["b",2]]',
-        "event 0 comes before event 2: that shows what it created",
-        "event 2 comes before event 1: it does not show what that created",
-        "event 1 comes before event 3: that shows what it created",
-        "event 3 comes before event 0: it does not show what that created",
-        "What was created shows from then on, and not before.",
+        "event 0 must precede event 2: the second returned the entry that the first created",
+        "event 2 must precede event 1: the first did not return the entry that the second created",
+        "event 1 must precede event 3: the second returned the entry that the first created",
+        "event 3 must precede event 0: the first did not return the entry that the second created",
+        "An entry must be visible after it is created, and not before.",
     ]
 
 

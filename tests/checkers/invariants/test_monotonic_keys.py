@@ -53,17 +53,17 @@ def test_the_order_of_versions_may_be_given() -> None:
     strange = checker.check(reads("0 x final", "0 x other"))
     assert isinstance(strange, Undecided)
     assert strange.reason.startswith(
-        "not applicable: no order of versions tells the age of what was read by events 2 to 3"
+        "not applicable: the version order does not include the value read by events 2 to 3"
     )
 
 
 def test_one_read_may_show_many_keys() -> None:
     text = '0 invoke read\n0 ok read {"x":3,"y":1}\n0 invoke read\n0 ok read {"x":2,"y":5}\n'
     assert story(MonotonicKeys().check(parse(text))) == (
-        'This session sees 3 of "x", and 2 afterwards, which is older:\n'
+        'This session read 3 of "x", and then the older version 2:\n'
         '  events 0 to 1, process 0: read() -> {"x":3,"y":1}\n'
         '  events 2 to 3, process 0: read() -> {"x":2,"y":5}\n'
-        "A session that has seen a version of a key does not see an older one afterwards."
+        "A session that has seen a version of a key must not see an older one later."
     )
 
 

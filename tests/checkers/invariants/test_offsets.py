@@ -140,16 +140,16 @@ def test_several_anomalies_are_counted_and_the_gravest_is_told() -> None:
 
 def test_the_story_of_a_skip_shows_what_was_skipped() -> None:
     assert story(Logs().check(history(SENT + "1 <0a; 1 <2c; 2 <1b"))) == (
-        "Of k, offset 0 is polled, and next 2, though offset 1 holds a value:\n"
+        "Polls of k returned offset 0 and then 2, skipping the value at offset 1:\n"
         '  events 2 to 3, process 0: send([["send","k","b"]]) -> [["send","k",[1,"b"]]]\n'
         '  events 6 to 7, process 1: poll([["poll"]]) -> [["poll",{"k":[[0,"a"]]}]]\n'
         '  events 8 to 9, process 1: poll([["poll"]]) -> [["poll",{"k":[[2,"c"]]}]]\n'
-        "A value that was sent is at one offset for good, and consumers are shown all offsets in their order."
+        "A sent value must keep one offset, and consumers must see all offsets in order."
     )
 
 
 def test_an_anomaly_that_does_not_exist_cannot_be_allowed() -> None:
-    with pytest.raises(UsageError, match="no anomaly 'skip' of logs"):
+    with pytest.raises(UsageError, match="unknown log anomaly 'skip'"):
         Logs(allowed=("skip",))
 
 
@@ -166,7 +166,7 @@ def test_an_anomaly_that_does_not_exist_cannot_be_allowed() -> None:
     ],
 )
 def test_what_tells_no_offsets_is_malformed(asked: str, told: str) -> None:
-    with pytest.raises(MalformedHistory, match="does not tell what it sent and polled"):
+    with pytest.raises(MalformedHistory, match="has a malformed send or poll result"):
         Logs().check(parse(f"0 invoke txn {asked}\n0 ok txn {told}\n"))
 
 

@@ -116,23 +116,25 @@ def test_what_became_of_elements_is_counted() -> None:
 
 def test_the_stories_show_who_put_in_and_who_took_out() -> None:
     assert story(Queue().check(history("+1; -1; -1"))) == (
-        "1 is taken out twice, and was put in once:\n"
+        "1 was dequeued twice, but enqueued once:\n"
         "  events 0 to 1, process 0: enqueue(1)\n"
         "  events 2 to 3, process 1: dequeue() -> 1\n"
         "  events 4 to 5, process 1: dequeue() -> 1\n"
-        "What is dequeued was enqueued before, and leaves the queue once."
+        "An element must be enqueued before it is dequeued, and is dequeued at most once."
     )
     assert story(TotalQueue().check(history("+1; +2; 2 invoke dequeue; 2 info dequeue; -"))) == (
-        "1, 2 never came out, and the queue was drained, and of these only 1 may have been taken:\n"
+        "The queue was drained without returning 1, 2, and pending dequeues account for only 1 of them:\n"
         "  events 0 to 1, process 0: enqueue(1)\n"
         "  events 2 to 3, process 0: enqueue(2)\n"
         "  events 4 to 5, process 2: dequeue() -> ?\n"
         "  events 6 to 7, process 1: dequeue() -> null\n"
-        "What was acknowledged as enqueued is dequeued by the time that the queue is drained."
+        "Every acknowledged element must be dequeued by the time the queue is drained."
     )
 
 
-@pytest.mark.parametrize(("text", "why"), [("drain 1", "array"), ("1 invoke dequeue; 1 ok dequeue", "what it took")])
+@pytest.mark.parametrize(
+    ("text", "why"), [("drain 1", "array"), ("1 invoke dequeue; 1 ok dequeue", "returned no result")]
+)
 def test_what_takes_has_to_say_what_it_took(text: str, why: str) -> None:
     for checker in (Queue(), TotalQueue()):
         with pytest.raises(MalformedHistory, match=why):

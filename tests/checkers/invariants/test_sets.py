@@ -34,7 +34,7 @@ def history(text: str) -> History:
 
 def test_the_story_tells_of_an_add_that_failed_and_shows() -> None:
     told = story(Set().check(history("0 invoke add 1; 0 fail add; n1 [1]")))
-    assert "It was asked for, and failed:" in told
+    assert "These operations tried to add it, but failed:" in told
     assert "add(1)" in told
 
 
@@ -136,11 +136,11 @@ def test_fates_and_times_are_told() -> None:
 
 def test_the_story_tells_who_saw_it_and_who_does_not() -> None:
     assert story(SetFull().check(history("+1; n2 [1]; n1 []"))) == (
-        "1 was in the set, and the last read at n1 that began after that lacks it:\n"
+        "1 was in the set, but is missing from the last read at n1, which began later:\n"
         "  events 0 to 1, process 0: add(1)\n"
         "  events 2 to 3, process 1: read() -> [1]\n"
         "  events 4 to 5, process 1: read() -> []\n"
-        "An element that was added stays in the set, once, and shows wherever it is read."
+        "An added element must stay in the set, appear once, and be visible at every node."
     )
 
 

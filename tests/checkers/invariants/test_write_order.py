@@ -37,11 +37,11 @@ def test_who_sees_a_write_sees_those_before_it(text: str, expected: str) -> None
 def test_the_story_names_what_shows_and_what_is_lacking() -> None:
     text = BOTH + "1 invoke read; 1 ok read [2]"
     assert story(WriteOrder().check(parse(text.replace("; ", "\n")))) == (
-        "This read shows 2, and lacks 1, which was acknowledged before that was written:\n"
+        "This read returned 2 but not 1, which was acknowledged before that write began:\n"
         "  events 0 to 1, process 0: write(1)\n"
         "  events 2 to 3, process 0: write(2)\n"
         "  events 4 to 5, process 1: read() -> [2]\n"
-        "Who sees a write sees every write that was acknowledged before it began."
+        "A read that sees a write must see every write that was acknowledged before it began."
     )
 
 
