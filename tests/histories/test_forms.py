@@ -360,7 +360,7 @@ def test_what_cannot_be_a_part_of_something_else_is_believed(tmp_path: Path, las
 )
 def test_what_may_have_been_longer_is_asked_for(tmp_path: Path, before: str, last: str) -> None:
     """A null, a time that goes on, a read, and a count of which nobody said anything."""
-    with pytest.raises(MalformedHistory, match="the last line .*truncated"):
+    with pytest.raises(MalformedHistory, match=r"the last line .*truncated"):
         read_history(file(tmp_path, before + last))
 
 
