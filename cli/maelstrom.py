@@ -8,7 +8,7 @@ import re
 import shlex
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, cast, get_args
+from typing import TYPE_CHECKING, Annotated, get_args
 
 from ..histories.errors import UsageError
 from .options import STORE, StoreOption
@@ -18,14 +18,14 @@ from .status import Status, status_of
 
 if TYPE_CHECKING:
     from ..harness.maelstrom.plans import Setup
-    from ..harness.maelstrom.trial import Trial
+    from ..harness.maelstrom.world import Trial
 
 
 @dataclass(frozen=True, kw_only=True)
 class MaelstromOptions:
-    """What is run."""
+    """The options that define the program, workload and faults."""
 
-    bin: Annotated[str, Option("--bin", metavar="COMMAND", help="The node: a file, or a command in quotes.")]
+    bin: Annotated[str, Option("--bin", metavar="COMMAND", help="Node program: a file or a quoted command.")]
     workload: Annotated[
         str,
         Option(
@@ -35,33 +35,42 @@ class MaelstromOptions:
             help="echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append, txn-rw-register or kafka.",
         ),
     ] = "lin-kv"
-    node_count: Annotated[int, Option(min=1, metavar="N", help="How many nodes: n0, n1, ...")] = 5
-    time_limit: Annotated[float, Option(min=0.001, metavar="S", help="For how long clients ask.")] = 60
-    rate: Annotated[float, Option(min=0, metavar="R", help="Requests a second, of all clients together.")] = 5
-    concurrency: Annotated[str, Option(metavar="N", help="How many clients; 2n is two for each node.")] = "1n"
-    nemesis: Annotated[str, Option(metavar="FAULTS", help="partition, kill, pause, wipe; joined by commas.")] = ""
-    nemesis_interval: Annotated[float, Option(min=0.001, metavar="S", help="How long a fault lasts, about.")] = 10
+    node_count: Annotated[int, Option(min=1, metavar="N", help="Number of nodes, named n0, n1, ...")] = 5
+    time_limit: Annotated[float, Option(min=0.001, metavar="S", help="Duration of the workload in seconds.")] = 60
+    rate: Annotated[float, Option(min=0, metavar="R", help="Total requests per second.")] = 5
+    concurrency: Annotated[str, Option(metavar="N", help="Number of clients; 2n means two per node.")] = "1n"
+    nemesis: Annotated[str, Option(metavar="FAULTS", help="Comma-separated: partition, kill, pause, wipe.")] = ""
+    nemesis_interval: Annotated[float, Option(min=0.001, metavar="S", help="Mean duration of a fault.")] = 10
     latency: Annotated[float, Option(min=0, metavar="MS", help="Mean delay between nodes.")] = 0
     latency_dist: Annotated[str, Option(metavar="D", help="constant, uniform or exponential.")] = "constant"
     topology: Annotated[str, Option(metavar="T", help="grid, line, total, tree2, tree3 or tree4.")] = "grid"
-    availability: Annotated[str, Option(metavar="A", help="The share that has to end ok, or total.")] = "0"
-    consistency_models: Annotated[str, Option(metavar="M", help="By Elle's names or ours; joined by commas.")] = ""
+    availability: Annotated[str, Option(metavar="A", help="Fraction of operations that must succeed, or total.")] = "0"
+    consistency_models: Annotated[str, Option(metavar="M", help="Comma-separated; Elle's names also work.")] = ""
     key_count: Annotated[int, Option(min=1, metavar="N", help="Keys in use at a time.")] = 3
-    max_txn_length: Annotated[int, Option(min=1, metavar="N", help="Steps of a transaction.")] = 4
-    max_writes_per_key: Annotated[int, Option(min=1, metavar="N", help="Then another key is used.")] = 16
-    recovery: Annotated[float, Option(min=0, metavar="S", help="The rest before final reads.")] = 10
+    max_txn_length: Annotated[int, Option(min=1, metavar="N", help="Maximum steps per transaction.")] = 4
+    max_writes_per_key: Annotated[int, Option(min=1, metavar="N", help="Writes before a key is replaced.")] = 16
+    recovery: Annotated[float, Option(min=0, metavar="S", help="Seconds to wait before the final reads.")] = 10
     client_timeout: Annotated[
         float | None,
-        Option(min=0.001, metavar="S", help="By default 5; less for lin-kv, and between quick kills."),
+        Option(min=0.001, metavar="S", help="Default: 5; less for lin-kv and with frequent kills."),
     ] = None
-    patience: Annotated[float, Option(min=0.001, metavar="S", help="Real time for a start, or one input.")] = 30
-    events_max: Annotated[int, Option(min=1, metavar="N", help="Then a run is cut off.")] = 5_000_000
+    step_timeout: Annotated[
+        float,
+        Option(
+            "--step-timeout",
+            "--patience",
+            min=0.001,
+            metavar="S",
+            help="Real time allowed to start or to handle one input.",
+        ),
+    ] = 30
+    events_max: Annotated[int, Option(min=1, metavar="N", help="Stop a run after N events.")] = 5_000_000
 
     def setup(self, arguments: list[str]) -> Setup:
-        """What they say.
+        """Return the test setup for these options.
 
         Raises:
-            UsageError: one of them makes no sense.
+            UsageError: An option is invalid.
         """
         from ..checkers.maelstrom import consistency_ids
         from ..harness.maelstrom.operations import KeyLimits
@@ -75,7 +84,7 @@ class MaelstromOptions:
                 (*self._command(), *arguments),
                 "real",
                 str(Path.cwd()),
-                _finite("--patience", self.patience),
+                _finite("--step-timeout", self.step_timeout),
                 self.events_max,
             ),
             nodes=self.node_count,
@@ -94,19 +103,19 @@ class MaelstromOptions:
 
     def _command(self) -> list[str]:
         try:
-            return [self.bin] if os.path.isfile(self.bin) else shlex.split(self.bin)  # noqa: PTH113  # however long it is
+            return [self.bin] if os.path.isfile(self.bin) else shlex.split(self.bin)  # noqa: PTH113  # noqa: PTH113  # accepts names of any length
         except ValueError as error:
-            raise UsageError(f"--bin {self.bin}: {error}; write it as for a shell") from error
+            raise UsageError(f"--bin {self.bin}: {error}; quote it as in a shell") from error
 
     def _clients(self) -> int:
         found = re.fullmatch(r"([1-9]\d{0,8})(n?)", self.concurrency)
         if found is None:
-            raise UsageError(f"--concurrency {self.concurrency}: give a number such as 10, or 2n for two at each node")
+            raise UsageError(f"--concurrency {self.concurrency}: give a number such as 10, or 2n for two per node")
         return int(found[1]) * (self.node_count if found[2] else 1)
 
     def _share(self) -> float:
         if not re.fullmatch(r"total|0|0?\.\d+|1(\.0*)?", self.availability):
-            raise UsageError(f"--availability {self.availability}: give a share from 0 to 1, or total")
+            raise UsageError(f"--availability {self.availability}: give a fraction from 0 to 1, or total")
         return 1.0 if self.availability == "total" else float(self.availability)
 
 
@@ -117,65 +126,63 @@ def _finite(option: str, number: float) -> float:
 
 
 def nanoseconds(option: str, seconds: float) -> int:
-    """The duration that an option gives.
+    """Convert an option's value from seconds to nanoseconds.
 
     Raises:
-        UsageError: it is none.
+        UsageError: The value is NaN or too large.
     """
     return round(_finite(option, seconds) * 1e9)
 
 
 def maelstrom(
     output: Output,
-    arguments: Annotated[list[str] | None, Argument(metavar="[test] [-- ARGUMENT...]", help="For the node.")] = None,
+    arguments: Annotated[
+        list[str] | None, Argument(metavar="[test] [-- ARGUMENT...]", help="Arguments for the node.")
+    ] = None,
     *,
     options: MaelstromOptions,
-    test_count: Annotated[int, Option(min=1, metavar="N", help="Seeds to try, until one fails.")] = 1,
-    time: Annotated[str, Option(metavar="WAY", help="How it passes: says, preload, kernel or real.")] = "auto",
-    shrink_starts: Annotated[int, Option(min=0, metavar="N", help="Processes that shrinking may start.")] = 300,
+    test_count: Annotated[int, Option(min=1, metavar="N", help="Number of seeds to try; stops at a failure.")] = 1,
+    time: Annotated[str, Option(metavar="MODE", help="Time mode: cooperative, preload, kernel or real.")] = "auto",
+    shrink_starts: Annotated[int, Option(min=0, metavar="N", help="Maximum process starts while shrinking.")] = 300,
     store: StoreOption = STORE,
 ) -> Status:
     """Test a program that speaks Maelstrom's protocol.
 
-    It runs in virtual time where that can be had; then a failure is made small, and replayed by the line below it.
+    The program runs in virtual time if possible. In that case a failure is shrunk, and the printed command replays it exactly.
     """
     if os.name != "posix":
-        raise UsageError("programs are run on Linux and other POSIX systems only; on Windows use WSL")
+        raise UsageError("running programs requires Linux or another POSIX system; on Windows, use WSL")
     from ..harness.campaigns.store import Store
     from ..harness.maelstrom.trial import try_program
     from ..harness.plan import Timing
     from ..harness.programs.command import ways
+    from ..harness.programs.governor import time_mode_name
 
     words, seed = arguments or [], output.seed or 0
     setup = options.setup(words[1:] if words[:1] == ["test"] else words)
-    is_forced = one_of("--time", time, ("auto", *get_args(Timing))) != "auto"
+    modes: dict[str, Timing] = {time_mode_name(mode): mode for mode in get_args(Timing)}
+    is_forced = one_of("--time", time_mode_name(time), ("auto", *modes)) != "auto"
     with output.progress(f"running {options.bin}") as line:
+
+        def show_progress(text: str) -> None:
+            line.told = text
+
         trial = try_program(
             setup,
-            [cast("Timing", time)] if is_forced else ways(setup.program),
+            [modes[time_mode_name(time)]] if is_forced else ways(setup.program),
             Store(store),
             is_forced=is_forced,
             seeds=range(seed, seed + test_count),
             starts_max=shrink_starts,
-            progress=lambda told: setattr(line, "told", told),
+            progress=show_progress,
         )
-    return _tell(output, trial)
+    return print_maelstrom_result(output, trial)
 
 
-def replay_program(output: Output, plan: Path, store: Path) -> Status:
-    """`upheld replay` of a plan that names a program."""
-    from ..harness.campaigns.store import Store
-    from ..harness.maelstrom.trial import replay_plan
-
-    with output.progress(f"replaying {plan}"):
-        trial = replay_plan(plan, Store(store))
-    return _tell(output, trial)
-
-
-def _tell(output: Output, trial: Trial) -> Status:
+def print_maelstrom_result(output: Output, result: Trial) -> Status:
     from ..reports.programs import described, trial_answer
 
-    told = described(trial)
-    output.show(lambda: trial_answer(trial, told))
-    output.emit_json(told)
-    return status_of(told["verdict"])
+    fields = described(result)
+    output.show(lambda: trial_answer(result, fields))
+    output.emit_json(fields)
+    return status_of(fields["verdict"])

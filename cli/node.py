@@ -1,4 +1,4 @@
-"""`upheld node`: a node of one of our systems as a process that speaks Maelstrom's protocol."""
+"""`upheld node`: runs a Python node as a process that speaks Maelstrom's protocol."""
 
 from __future__ import annotations
 
@@ -20,24 +20,22 @@ from .status import Status
 
 def node(
     output: Output,
-    system: Annotated[str, Argument(metavar="SYSTEM", help="Its name, or the file that has it.")],
+    system: Annotated[str, Argument(metavar="SYSTEM", help="System name, or the file that defines it.")],
     *,
-    variant: Annotated[str, Option(metavar="V", help="Which way to build it.")] = "reference",
-    mutant: Annotated[str, Option(metavar="M", help="What to break; several are joined by +.")] = "",
+    variant: Annotated[str, Option(metavar="V", help="Variant of the system.")] = "reference",
+    mutant: Annotated[str, Option(metavar="M", help="Mutant to apply; join several with +.")] = "",
     setting: Annotated[
-        list[str] | None, Option(metavar="NAME=VALUE", help="A parameter of the system; may be repeated.")
+        list[str] | None, Option(metavar="NAME=VALUE", help="Set a system parameter. Repeatable.")
     ] = None,
     disk: Annotated[
         Path | None,
-        Option(metavar="FOLDER", envvar="UPHELD_DISK", help="Where it keeps what it syncs; else nowhere."),
+        Option(metavar="FOLDER", envvar="UPHELD_DISK", help="Folder for synced writes. Default: not persisted."),
     ] = None,
-    timeout: Annotated[
-        float, Option(min=0.001, metavar="S", help="After this a request is answered with error 0.")
-    ] = 5,
+    timeout: Annotated[float, Option(min=0.001, metavar="S", help="Seconds until a request fails with error 0.")] = 5,
 ) -> Status:
-    """Be a node for Maelstrom, on standard input and output.
+    """Run a Maelstrom node on standard input and output.
 
-    Requests read, write and cas are performed as get, put and cas by a client of the system; any other type is the action itself, with `key` and `value`.
+    A client of the system performs read, write and cas requests as get, put and cas. Any other request type is used as the action, with `key` and `value`.
     """
     from ..harness.maelstrom.serving import NodeProcess
 
@@ -57,7 +55,7 @@ def node(
 
 
 def _lines() -> Iterator[bytes]:
-    """Past the buffer of standard input: a thread that waits in that would keep Python from ending."""
+    """Yield input lines, bypassing the stdin buffer: a thread blocked in it would prevent Python from exiting."""
     source, rest = getattr(sys.stdin.buffer, "raw", sys.stdin.buffer), b""
     while chunk := source.read(1 << 16):
         *lines, rest = (rest + chunk).split(b"\n")
@@ -65,8 +63,8 @@ def _lines() -> Iterator[bytes]:
     yield rest
 
 
-def _setting(told: str, known: Mapping[str, Any]) -> tuple[str, Any]:
-    name, _, text = told.partition("=")
+def _setting(assignment: str, known: Mapping[str, Any]) -> tuple[str, Any]:
+    name, _, text = assignment.partition("=")
     if name not in known:
         raise no_such("setting", name, known)
     try:
@@ -74,5 +72,5 @@ def _setting(told: str, known: Mapping[str, Any]) -> tuple[str, Any]:
     except ValueError:
         value = text
     if type(value) is not type(known[name]):
-        raise UsageError(f"--setting {told}: give a value such as {json.dumps(known[name], default=str)}")
+        raise UsageError(f"--setting {assignment}: give a value such as {json.dumps(known[name], default=str)}")
     return name, value

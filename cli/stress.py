@@ -1,4 +1,4 @@
-"""`upheld stress`: threads use one Python object together, and what they see has to fit a model."""
+"""`upheld stress`: tests a Python object for thread safety by checking concurrent calls against a model."""
 
 from __future__ import annotations
 
@@ -14,88 +14,89 @@ from .status import Status, status_of
 if TYPE_CHECKING:
     from rich.console import RenderableType
 
-    from ..harness.threads import Stressed
+    from ..harness.threads import StressResult
 
 
 def stress(
     output: Output,
     factory: Annotated[
         str | None,
-        Argument(metavar="FACTORY", help="What makes the object: module:name or file.py:name, a class or a function."),
+        Argument(metavar="FACTORY", help="Class or function that creates the object: module:name or file.py:name."),
     ] = None,
     *,
     model: Annotated[
         str | None,
-        Option("--model", metavar="M", help="What it should be: queue, counter, ...; or file.py:Model."),
+        Option("--model", metavar="M", help="Model to check against: queue, counter, ...; or file.py:Model."),
     ] = None,
     call: Annotated[
         list[str] | None,
-        Option(metavar="ACTION=METHOD", help="The method that performs an action; may be repeated."),
+        Option(metavar="ACTION=METHOD", help="Method that performs an action. Repeatable."),
     ] = None,
     invoke: Annotated[
-        str | None, Option(metavar="F", help="A function instead of methods: file.py:invoke(object, call).")
+        str | None, Option(metavar="F", help="Function to call instead of methods: file.py:invoke(object, call).")
     ] = None,
-    threads: Annotated[int, Option(min=1, help="How many use it at the same time.")] = 3,
-    operations: Annotated[int, Option(min=1, help="How many each of them performs, at most.")] = 4,
-    runs: Annotated[int, Option(min=1, help="Runs at most.")] = 1000,
-    replay: Annotated[Path | None, Option(metavar="FILE", help="Show a failure again, from its stress.json.")] = None,
+    threads: Annotated[int, Option(min=1, help="Number of concurrent threads.")] = 3,
+    operations: Annotated[int, Option(min=1, help="Maximum operations per thread.")] = 4,
+    runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
+    replay: Annotated[Path | None, Option(metavar="FILE", help="Replay a failure from its stress.json.")] = None,
     store: StoreOption = STORE,
 ) -> Status:
-    """Let threads share a Python object, and judge what they see.
+    """Test a Python object for thread safety.
 
-    `upheld stress queue:Queue --model queue` finds nothing wrong. Threads are switched inside of the object's own code; a
-    failure is made small, told with who ran when, and replayed by the line below it.
+    Calls the object from several threads, switches threads inside its code, and checks the results for
+    linearizability. A failure is shrunk and printed with its schedule and a replay command.
+    Example that passes: `upheld stress queue:Queue --model queue`.
     """
-    from ..harness.threads import replay as replayed
-    from ..harness.threads import stress as stressed
+    from ..harness.threads.campaign import ThreadsWorld
+    from ..harness.threads.campaign import stress as run_stress
+    from ..harness.world import ReplayOptions
 
     if (factory is None) is (replay is None) or (factory is not None and model is None):
-        raise UsageError(_asks(factory, replay))
+        raise UsageError(_usage_hint(factory, replay))
     with output.progress(f"stressing {factory or replay}"):
         if replay is not None:
-            found = replayed(replay)
+            result = ThreadsWorld.replay(replay, ReplayOptions(store=store))
         else:
-            found = stressed(
+            result = run_stress(
                 factory or "",
                 model or "",
                 threads=threads,
                 operations=operations,
                 runs=runs,
                 seed=output.seed or 0,
-                calls=_calls(call or []),
+                calls=_parse_calls(call or []),
                 invoke=invoke,
                 store=store,
             )
-    return _tell(output, factory or str(replay), found)
+    return print_stress_result(output, factory or str(replay), result)
 
 
-def _asks(factory: str | None, replay: Path | None) -> str:
-    """What to type, for somebody who has left something out."""
+def _usage_hint(factory: str | None, replay: Path | None) -> str:
     if factory and replay:
-        return "say what to stress, or which failure to --replay, and not both"
-    what = factory or "file.py:Class"
-    return f"say what it should be: `upheld stress {what} --model queue`; `upheld list models` has the others"
+        return "pass either a factory or --replay, not both"
+    example = factory or "file.py:Class"
+    return f"pass a factory and a model, as in `upheld stress {example} --model queue`; see `upheld list models`"
 
 
-def _calls(named: list[str]) -> dict[str, str]:
+def _parse_calls(named: list[str]) -> dict[str, str]:
     pairs = [each.partition("=") for each in named]
     for action, equals, method in pairs:
         if not (action and equals and method):
-            raise UsageError(f"--call: {action + equals + method!r} names no method; say --call enqueue=put")
+            raise UsageError(f"--call: {action + equals + method!r} is not ACTION=METHOD; example: --call enqueue=put")
     return {action: method for action, _, method in pairs}
 
 
-def _tell(output: Output, subject: str, found: Stressed) -> Status:
+def print_stress_result(output: Output, subject: str, result: StressResult) -> Status:
     from ..checkers.verdict import describe
 
-    verdict: dict[str, Any] = describe(found.verdict)
-    output.show(lambda: _drawn(subject, verdict, found))
-    history = str(found.folder / "history.jsonl") if found.folder else None
-    output.emit_json({**verdict, "object": subject, "runs": found.runs, "history": history, "replay": found.replay})
+    verdict: dict[str, Any] = describe(result.verdict)
+    output.show(lambda: _render(subject, verdict, result))
+    history = str(result.folder / "history.jsonl") if result.folder else None
+    output.emit_json({**verdict, "object": subject, "runs": result.runs, "history": history, "replay": result.replay})
     return status_of(verdict["verdict"])
 
 
-def _drawn(subject: str, verdict: dict[str, Any], found: Stressed) -> RenderableType:
+def _render(subject: str, verdict: dict[str, Any], result: StressResult) -> RenderableType:
     from rich.console import Group
     from rich.text import Text
 
@@ -105,9 +106,9 @@ def _drawn(subject: str, verdict: dict[str, Any], found: Stressed) -> Renderable
     from ..reports.words import to_type
 
     parts: list[RenderableType] = [told(subject, verdict)]
-    if found.replay and found.folder:
-        parts += [Text("replay it:"), to_type(short_replay(found.folder))]
-    if found.history is not None and verdict["anomaly"]:
+    if result.replay and result.folder:
+        parts += [Text("replay it:"), to_type(short_replay(result.folder))]
+    if result.history is not None and verdict["anomaly"]:
         marked = verdict["anomaly"]["operations"]
-        parts += [Text(), DrawnHistory(found.history, marked=marked)]
+        parts += [Text(), DrawnHistory(result.history, marked=marked)]
     return Group(*parts)

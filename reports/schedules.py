@@ -1,4 +1,4 @@
-"""What `upheld exhaust` says, and `upheld replay` of a schedule."""
+"""The output of `upheld exhaust`, and of `upheld replay` for a schedule."""
 
 from __future__ import annotations
 
@@ -20,26 +20,26 @@ from .words import Headed, counted, indented, subject, to_type, verdict_word
 
 STEPS_MAX: Final = 16
 NOTES_MAX: Final = 3
-"""So many are told; a replay has all steps, and `--json` all notes."""
+"""The number of steps and notes to print. A replay shows all steps, and `--json` has all notes."""
 
 
-def exhaust_answer(found: Exhausted) -> RenderableType:
-    """The verdict with its bounds; of a refutation, the story and the shortest schedule."""
-    about = f"about {subject(found.system, found.variant, found.mutants)}"
-    refuted = [row for row in found.claims if row.verdict == "refuted"]
-    notes = indented(found.notes[:NOTES_MAX])
+def exhaust_answer(result: Exhausted) -> RenderableType:
+    """Render the verdict and its bounds. A refutation includes the explanation and the shortest schedule."""
+    about = f"about {subject(result.system, result.variant, result.mutants)}"
+    refuted = [row for row in result.claims if row.verdict == "refuted"]
+    notes = indented(result.notes[:NOTES_MAX])
     within = indented(
-        [f"within {assigned(found.bounds)}", *([f"with {assigned(found.settings)}"] if found.settings else [])]
+        [f"within {assigned(result.bounds)}", *([f"with {assigned(result.settings)}"] if result.settings else [])]
     )
     if not refuted:
-        return Group(*_unrefuted(found, about), within, *_limits(found), notes)
+        return Group(*_unrefuted(result, about), within, *_limits(result), notes)
     first, *others = refuted
-    steps = _steps(found.schedule)
+    steps = _steps(result.schedule)
     if len(steps) > STEPS_MAX:
-        steps = [f"... {len(steps) - STEPS_MAX + 1} steps, which the replay shows", *steps[1 - STEPS_MAX :]]
+        steps = [f"... {len(steps) - STEPS_MAX + 1} earlier steps (the replay shows all)", *steps[1 - STEPS_MAX :]]
     return Group(
-        *_refutation(first, f"{about}, after {counted(found.states, 'state')}"),
-        Text(f"The shortest schedule that fails has {counted(len(found.schedule), 'step')}:"),
+        *_refutation(first, f"{about}, after {counted(result.states, 'state')}"),
+        Text(f"The shortest failing schedule has {counted(len(result.schedule), 'step')}:"),
         indented(steps),
         within,
         notes,
@@ -50,9 +50,9 @@ def exhaust_answer(found: Exhausted) -> RenderableType:
 
 
 def schedule_answer(replayed: Replayed, skipped: Sequence[int]) -> RenderableType:
-    """Whether a schedule still fails, and its steps."""
+    """Render the verdicts and the steps of a replayed schedule."""
     plan = replayed.run.plan
-    assert isinstance(plan, ScheduledPlan), "the run is that of a schedule"
+    assert isinstance(plan, ScheduledPlan), "the run must have a schedule"
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
     parts: list[RenderableType] = []
     for place, row in enumerate(sorted(replayed.results, key=lambda row: row.verdict != "refuted")):
@@ -60,7 +60,7 @@ def schedule_answer(replayed: Replayed, skipped: Sequence[int]) -> RenderableTyp
         if row.verdict == "undecided":
             parts.append(indented([row.reason]))
         if row.verdict != "refuted" and row.id in plan.expect.anomaly:
-            parts.append(indented(["This schedule no longer refutes it; `upheld exhaust` tries all others."]))
+            parts.append(indented(["This schedule no longer refutes it; `upheld exhaust` checks all schedules."]))
     return Group(*parts, Text("The schedule:"), indented(_steps(plan.schedule, skipped)))
 
 
@@ -79,21 +79,21 @@ def _steps(schedule: Sequence[Move], skipped: Sequence[int] = ()) -> list[str]:
     ]
 
 
-def _unrefuted(found: Exhausted, about: str) -> Iterator[RenderableType]:
-    upheld, undecided = ([row for row in found.claims if row.verdict == word] for word in ("upheld", "undecided"))
-    claims = (f"{len(undecided)} of " if undecided else "") + counted(len(found.claims), "claim")
-    states = f"{'in all' if found.is_complete else 'after'} {counted(found.states, 'state')}"
-    yield Headed(verdict_word(found.verdict), f"{claims} {about}, {states} of scope {found.scope}")
+def _unrefuted(result: Exhausted, about: str) -> Iterator[RenderableType]:
+    upheld, undecided = ([row for row in result.claims if row.verdict == word] for word in ("upheld", "undecided"))
+    claims = (f"{len(undecided)} of " if undecided else "") + counted(len(result.claims), "claim")
+    states = f"{'in all' if result.is_complete else 'after'} {counted(result.states, 'state')}"
+    yield Headed(verdict_word(result.verdict), f"{claims} {about}, {states} of scope {result.scope}")
     if upheld:
         yield indented([f"upheld: {some_names(row.id for row in upheld)}"])
     yield indented([f"{some_names(row.id for row in rows)}: {reason}" for reason, rows in by_reason(undecided).items()])
 
 
-def _limits(found: Exhausted) -> Iterator[RenderableType]:
-    """What lies beyond the search."""
-    if not found.is_complete:
-        yield indented([f"no schedule of up to {counted(max(found.depth - 1, 0), 'step')} was found to fail"])
-    elif found.reached:
-        yield indented([f"there are more schedules with more {', '.join(found.reached)}"])
-    if found.left_out:
-        yield indented([f"not judged here: {some_names(found.left_out, 3)}"], "dim")
+def _limits(result: Exhausted) -> Iterator[RenderableType]:
+    """Yield the lines that state what the search did not cover."""
+    if not result.is_complete:
+        yield indented([f"no failure found in schedules of up to {counted(max(result.depth - 1, 0), 'step')}"])
+    elif result.reached:
+        yield indented([f"not explored: schedules with more {', '.join(result.reached)}"])
+    if result.left_out:
+        yield indented([f"not checked here: {some_names(result.left_out, 3)}"], "dim")

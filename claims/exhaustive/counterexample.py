@@ -1,10 +1,12 @@
-"""A schedule that refutes a claim: run by itself, judged by the claim's own checker, kept, and replayed."""
+"""The exhaustive world: runs a single schedule, checks it with the claim's checker, saves it and replays it."""
 
 from __future__ import annotations
 
 import dataclasses
 import shlex
+from collections.abc import Mapping
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -14,76 +16,116 @@ from ...harness.campaigns.source import code_digest
 from ...harness.campaigns.store import Store
 from ...harness.exhaustive.observer import failure_of_checker
 from ...harness.exhaustive.replay import run_schedule
-from ...harness.exhaustive.schedule import Move, read_scheduled
+from ...harness.exhaustive.schedule import Move, ScheduledPlan, read_scheduled
 from ...harness.plan import Expectation
+from ...harness.simulator.run import Run
+from ...harness.system import System
+from ...harness.world import ReplayOptions, World
 from ...histories.errors import NondeterministicRun
 from ...histories.evidence import Evidence
 from ..claim import Claim
 from ..outcomes import result_of_replay
-from ..registry import Registry
 from ..results import ClaimResult
 from ..verification import Replayed
+from ..worlds import open_plan_registry
 from .scoping import Scoped, chosen_claims, claims_about, trials_of
 
 
+class ScheduleRun(NamedTuple):
+    """The run of a schedule, and the numbers of the steps that were skipped because they are no longer possible."""
+
+    run: Run
+    skipped: tuple[int, ...]
+
+
+class CheckedSchedule(NamedTuple):
+    """The run of a schedule, and the verdict for each claim."""
+
+    run: Run
+    verdicts: Mapping[str, Verdict]
+
+
+class ScheduleReplayResult(NamedTuple):
+    """The result of replaying a schedule, and the numbers of the skipped steps."""
+
+    replayed: Replayed
+    skipped: tuple[int, ...]
+
+
+@dataclasses.dataclass(frozen=True)
+class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
+    """Runs one schedule of a system's nodes, without time. A replay is exact.
+
+    It injects no planned faults: crashes, losses and duplicates are expressed by the steps of the schedule.
+    """
+
+    name = "exhaustive"
+
+    system: System
+
+    def run(self, plan: ScheduledPlan, /) -> ScheduleRun:
+        self.check_faults(fault.fault for fault in plan.faults)
+        return ScheduleRun(*run_schedule(plan, self.system))
+
+    @classmethod
+    def save(cls, checked: CheckedSchedule, store: Path, name: str, /) -> Path:
+        verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in checked.verdicts.items()]
+        return Store(store).keep(name, checked.run, verdicts, world=cls.name)
+
+    @classmethod
+    def replay(cls, path: Path, options: ReplayOptions, /) -> ScheduleReplayResult:
+        """Run the schedule against the current code and check its claims. The new run is not saved."""
+        plan, registry = read_scheduled(path), open_plan_registry(path, options)
+        system = registry.system(plan.system)
+        run, skipped = cls(system).run(plan)
+        claims = chosen_claims(plan.claims, claims_about(system.name, plan.variant, registry), system.name)
+        verdicts = {each.id: judged(each, run.evidence) for each in claims}
+        source = plan.expect.source
+        replayed = Replayed(
+            run=run,
+            results=[result_of_replay(each, plan, verdicts[each.id], run.digest) for each in claims],
+            verdicts=verdicts,
+            digest=run.digest,
+            expected=plan.expect.digest,
+            is_same_code=source == code_digest([registry.origin_of(system.name)]) if source else None,
+        )
+        return ScheduleReplayResult(replayed, skipped)
+
+
 def judged(claim: Claim, evidence: Evidence) -> Verdict:
-    """The verdict on one schedule, with a story that counts steps where it would tell times."""
-    judge = trials_of(claim).judge
+    """Check one schedule against `claim`. The explanation shows step numbers instead of times."""
+    checker = trials_of(claim).judge
     try:
-        verdict = judge(evidence)
-    except Exception as error:  # noqa: BLE001  # it may rely on what only timed runs have
+        verdict = checker(evidence)
+    except Exception as error:  # noqa: BLE001  # noqa: BLE001  # the checker may require a timed run
         return Undecided(failure_of_checker(error))
     if not isinstance(verdict, Refuted):
         return verdict
     quoted = {quote(note): f"  in step {note.time}: {note}" for note in evidence.trace}
-    story = tuple(quoted.get(line, line) for line in verdict.anomaly.story)
-    return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, story=story))
+    lines = tuple(quoted.get(line, line) for line in verdict.anomaly.story)
+    return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, story=lines))
 
 
-def keep_counterexample(asked: Scoped, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
-    """Keep the run of a schedule that a search has found; answers the rows of the claims that it refutes.
+def keep_counterexample(scoped: Scoped, schedule: tuple[Move, ...], store: Store) -> dict[str, ClaimResult]:
+    """Save the run of a failing schedule, and return the results of the claims that it refutes.
 
     Raises:
-        NondeterministicRun: by itself it refutes none.
+        NondeterministicRun: The schedule refutes no claim when it is run again.
     """
-    run, skipped = run_schedule(replace(asked.plan, schedule=schedule), asked.system)
-    refuted = {each.id: verdict for each in asked.claims if isinstance(verdict := judged(each, run.evidence), Refuted)}
+    run, skipped = ExhaustiveWorld(scoped.system).run(replace(scoped.plan, schedule=schedule))
+    refuted = {each.id: verdict for each in scoped.claims if isinstance(verdict := judged(each, run.evidence), Refuted)}
     if skipped or not refuted:
         raise NondeterministicRun(
-            asked.system.name, "a schedule that failed does not fail again; keep no state in a module or a class"
+            scoped.system.name, "a failing schedule did not fail again; do not store state in a module or class"
         )
-    name = f"{'+'.join((run.plan.variant, *run.plan.mutants))}-{asked.scope}-{run.digest[:8]}"
+    name = f"{'+'.join((run.plan.variant, *run.plan.mutants))}-{scoped.scope}-{run.digest[:8]}"
     expect = Expectation(run.digest, {claim: verdict.anomaly.kind for claim, verdict in refuted.items()})
-    plan = store.told(replace(run.plan, claims=tuple(refuted), expect=expect), name, asked.origin)
-    told = [{"claim": claim, **describe(verdict)} for claim, verdict in refuted.items()]
-    folder = store.keep(name, dataclasses.replace(run, plan=plan), told)
+    plan = store.told(replace(run.plan, claims=tuple(refuted), expect=expect), name, scoped.origin)
+    folder = ExhaustiveWorld.save(CheckedSchedule(dataclasses.replace(run, plan=plan), refuted), store.root, name)
     path = str(folder / "plan.json")
-    kept = {"plan": path, "history": str(folder / "history.jsonl"), "replay": shlex.join(["upheld", "replay", path])}
+    paths = {"plan": path, "history": str(folder / "history.jsonl"), "replay": shlex.join(["upheld", "replay", path])}
     return {
-        each.id: replace(result_of_replay(each, plan, refuted[each.id], run.digest), **kept)
-        for each in asked.claims
+        each.id: replace(result_of_replay(each, plan, refuted[each.id], run.digest), **paths)
+        for each in scoped.claims
         if each.id in refuted
     }
-
-
-def replay_schedule(path: Path, registry: Registry) -> tuple[Replayed, tuple[int, ...]]:
-    """What the plan in a file comes to now, and the numbers of the steps that the code no longer has.
-
-    Raises:
-        UsageError: the file holds no such plan, or its system or a claim is not known.
-    """
-    plan = read_scheduled(path)
-    system = registry.system(plan.system)
-    run, skipped = run_schedule(plan, system)
-    claims = chosen_claims(plan.claims, claims_about(system.name, plan.variant, registry), system.name)
-    verdicts = {each.id: judged(each, run.evidence) for each in claims}
-    source = plan.expect.source
-    replayed = Replayed(
-        run=run,
-        results=[result_of_replay(each, plan, verdicts[each.id], run.digest) for each in claims],
-        verdicts=verdicts,
-        digest=run.digest,
-        expected=plan.expect.digest,
-        is_same_code=source == code_digest([registry.origin_of(system.name)]) if source else None,
-    )
-    return replayed, skipped

@@ -1,8 +1,9 @@
-"""Where runs are kept: `<root>/<system>/<run>/` with plan.json, history.jsonl, trace.jsonl and verdicts.json.
+"""The store of saved runs.
 
-Files hold no timings, so the same run gives the same bytes. Everything is written at once or not at all, except the
-history of a run in progress: that one grows line by line in a folder of its own (`running-<process>-<worker>`), so that
-it is there when the process is killed.
+Each run is a folder `<root>/<system>/<run>/` with plan.json, history.jsonl, trace.jsonl, verdicts.json and world.json.
+
+The files contain no timings, so the same run always produces the same bytes. Files are written atomically, except the
+history of a run in progress. That is appended line by line in `running-<process>-<worker>`, so that it survives a kill.
 """
 
 from __future__ import annotations
@@ -24,21 +25,22 @@ from ...histories.event import Event, Kind, Process
 from ...histories.formats import jsonl, trace
 from ...histories.history import HistoryBuilder
 from ..plan import Plan, read_plan, write_plan
-from ..simulator.run import Run, header_of
+from ..simulator.run import Run, Simulator, header_of
+from ..world import MANIFEST_FILE, PLAN_FILE, encode_manifest
 from .source import code_digest
 
 
 class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
-    """One run in the store, as a list shows it.
+    """A summary of one saved run, for listings.
 
     Attributes:
-        system, run: the names of its folders.
-        folder: where it is.
-        variant, mutants, seed: from its plan; None: it has no seed.
-        operations, faults: the size of its plan.
-        verdicts: by claim, the word; empty for a run that was killed.
-        anomalies: by claim, the kind; only those that have one.
-        is_running: the folder of a run in progress, or of one that was killed.
+        system, run: The names of its two folders.
+        folder: The run's folder.
+        variant, mutants, seed: Taken from the plan. `seed` is None if the plan has none.
+        operations, faults: The size of the plan.
+        verdicts: The outcome of each claim. Empty for a run that was killed.
+        anomalies: The anomaly kind of each claim that has one.
+        is_running: Whether the run is in progress or was killed.
     """
 
     system: str
@@ -56,17 +58,18 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
 
 @dataclass(frozen=True)
 class Store:
-    """A folder of runs; `root` is made when the first run is kept."""
+    """A folder of saved runs. `root` is created when the first run is saved."""
 
     root: Path
 
-    def keep(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]]) -> Path:
-        """Keep a run under that name, in place of an older one, and let `latest` link to it; answers its folder.
+    def keep(self, name: str, run: Run, verdicts: Sequence[dict[str, Any]], *, world: str = Simulator.name) -> Path:
+        """Save a run, replacing any run of the same name, point `latest` at it, and return its folder.
 
         Args:
-            name: of the folder; the system's name is put before it.
-            run: with the plan that is written beside its evidence.
-            verdicts: one object per claim, with `claim` and what `checkers.verdict.describe` tells.
+            name: The name of the run's folder, below the system's folder.
+            run: The plan and the recorded history and trace.
+            verdicts: One object per claim, with `claim` and the fields from `checkers.verdict.describe`.
+            world: The name of the world that replays the run.
         """
         files = {
             "plan.json": write_plan(run.plan),
@@ -74,12 +77,13 @@ class Store:
             "trace.jsonl": b"".join(trace.write(run.evidence.trace)),
             "verdicts.json": msgspec.json.format(msgspec.json.encode(verdicts)) + b"\n",
         }
-        return self.write(run.plan.system, name, files)
+        return self.write(run.plan.system, name, files, world=world)
 
     def told(self, plan: Plan, name: str, origin: str) -> Plan:
-        """The plan as it is kept under that name: with the module that has its system, and the code that it ran with.
+        """Return the plan to save under `name`, with the system's module and the digest of its source code.
 
-        A module is named as seen from there, so that the same run is the same file wherever it is kept.
+        A module path is made relative to the run's folder, so that the file does not depend on the location of the
+        store.
         """
         folder = self.root.absolute() / plan.system / name
         module = Path(os.path.relpath(origin, folder)).as_posix() if origin.endswith(".py") else origin
@@ -87,30 +91,41 @@ class Store:
         source = code_digest(filter(None, [origin]))
         return replace(plan, module="" if ours else module, expect=replace(plan.expect, source=source))
 
-    def write(self, system: str, name: str, files: Mapping[str, bytes]) -> Path:
-        """Write the files of a run, and let `latest` link to it; answers its folder."""
+    def write(
+        self, system: str, name: str, files: Mapping[str, bytes], *, world: str, plan_file: str = PLAN_FILE
+    ) -> Path:
+        """Write the files of a run, point `latest` at it, and return its folder.
+
+        Args:
+            system: The name of the system's folder.
+            name: The name of the run's folder.
+            files: The contents of each file, by name.
+            world: The name of the world that replays the run.
+            plan_file: The file to replay. Use another name than plan.json unless it holds a `Plan`.
+        """
         folder = self.root.absolute() / system / name
         folder.mkdir(parents=True, exist_ok=True)
-        for file, content in files.items():
+        for file, content in {**files, MANIFEST_FILE: encode_manifest(world, plan_file)}.items():
             write_atomically(folder / file, content)
         self._link_latest(folder)
         return folder
 
     def runs(self) -> list[StoredRun]:
-        """Every run in the store, by system and name.
+        """Return all runs that have a plan.json, sorted by system and name.
 
         Raises:
-            UsageError: a plan in it cannot be read.
+            UsageError: A plan cannot be read.
         """
         return [_kept(path.parent) for path in sorted(self.root.absolute().glob("*/*/plan.json"))]
 
     def find(self, name: str) -> Path:
-        """The folder of a run by its name, `<run>` or `<system>/<run>`, or `latest`.
+        """Return the folder of the run named `<run>`, `<system>/<run>` or `latest`.
 
         Raises:
-            UsageError: there is none, or more than one.
+            UsageError: There is no such run, or more than one.
         """
-        folders = [path.parent for path in self.root.absolute().glob("*/*/history.jsonl")]
+        root = self.root.absolute()
+        folders = {path.parent for file in ("history.jsonl", MANIFEST_FILE) for path in root.glob(f"*/*/{file}")}
         found = [folder for folder in folders if name in {folder.name, f"{folder.parent.name}/{folder.name}"}]
         latest = self.root / "latest"
         if name == "latest" and latest.is_dir():
@@ -122,14 +137,14 @@ class Store:
 
     @contextmanager
     def stream(self, plan: Plan) -> Iterator[HistoryBuilder]:
-        """Collects the events of a run in progress, and writes each at once into this process's folder of such runs."""
+        """Yield a history builder that writes each event immediately to this process's `running-` folder."""
         folder = self.root.absolute() / plan.system / f"{_running(os.getppid())}{os.getpid()}"
         folder.mkdir(parents=True, exist_ok=True)
         write_atomically(folder / "plan.json", write_plan(plan))
         begun = folder / ".history.jsonl"
         with begun.open("wb", buffering=0) as file:
             file.write(jsonl.encode_header(header_of(plan)))
-            begun.replace(folder / "history.jsonl")  # the last run's stays readable until this one has begun
+            begun.replace(folder / "history.jsonl")  # the previous history stays readable until this point
             yield _Stream(file)
 
     def _link_latest(self, folder: Path) -> None:
@@ -141,33 +156,34 @@ class Store:
 
 
 class _Stream(HistoryBuilder):
-    """A builder that also writes each event as a line, with one call to the system."""
+    """A history builder that also writes each event as one line, with one system call."""
 
     def __init__(self, file: RawIOBase) -> None:
         super().__init__()
         self._file = file
 
-    def add(self, process: Process, kind: Kind, action: str, **told: Any) -> int:
-        """Append one event, and write it."""
-        self._file.write(jsonl.encode_event(Event(process=process, kind=kind, action=action, **told)))
-        return super().add(process, kind, action, **told)
+    def add(self, process: Process, kind: Kind, action: str, **fields: Any) -> int:
+        self._file.write(jsonl.encode_event(Event(process=process, kind=kind, action=action, **fields)))
+        return super().add(process, kind, action, **fields)
 
 
 def read_verdicts(folder: Path) -> list[dict[str, Any]]:
-    """What was found about the run in that folder, as it was given to `keep`.
+    """Return the verdicts that were saved with the run in `folder`.
 
     Raises:
-        UsageError: its file cannot be read, or holds something else.
+        UsageError: The file is missing or invalid.
     """
     path = folder / "verdicts.json"
     try:
         return msgspec.json.decode(path.read_bytes(), type=list[dict[str, Any]])
     except (OSError, msgspec.DecodeError) as error:
-        raise UsageError(f"{path}: holds no verdicts: {error}. Replay the plan beside it to have them anew") from error
+        raise UsageError(
+            f"{path}: cannot read the verdicts: {error}. Replay the run's plan to recompute them"
+        ) from error
 
 
 def write_atomically(path: Path, content: bytes) -> None:
-    """Write a file so that it is there in full, or as it was before."""
+    """Write a file so that readers see either the old or the complete new contents."""
     fresh = path.with_name(f".{path.name}-{os.getpid()}")
     try:
         fresh.write_bytes(content)
@@ -178,7 +194,7 @@ def write_atomically(path: Path, content: bytes) -> None:
 
 
 def clear_running(store: Store) -> None:
-    """Remove the folders of runs that this process, or workers of it, had in progress."""
+    """Remove the `running-` folders of this process and its workers."""
     root, process = store.root.absolute(), os.getpid()
     for folder in sorted({*root.glob(f"*/{_running(process)}*"), *root.glob(f"*/running-*-{process}")}):
         shutil.rmtree(folder)
@@ -190,7 +206,7 @@ def _running(process: int) -> str:
 
 def _kept(folder: Path) -> StoredRun:
     plan = read_plan(folder / "plan.json")
-    judged = read_verdicts(folder) if (folder / "verdicts.json").is_file() else []
+    verdicts = read_verdicts(folder) if (folder / "verdicts.json").is_file() else []
     return StoredRun(
         system=folder.parent.name,
         run=folder.name,
@@ -200,7 +216,7 @@ def _kept(folder: Path) -> StoredRun:
         seed=plan.seed,
         operations=plan.size[0],
         faults=plan.size[1],
-        verdicts={told["claim"]: told["verdict"] for told in judged},
-        anomalies={told["claim"]: told["anomaly"]["kind"] for told in judged if told["anomaly"]},
+        verdicts={entry["claim"]: entry["verdict"] for entry in verdicts},
+        anomalies={entry["claim"]: entry["anomaly"]["kind"] for entry in verdicts if entry["anomaly"]},
         is_running=folder.name.startswith("running-"),
     )

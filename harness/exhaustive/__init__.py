@@ -1,6 +1,6 @@
-"""A world without time, in which the real code of nodes and clients goes through every schedule within small bounds.
+"""Bounded model checking of the implementation: runs real node and client code in every schedule within small bounds.
 
-`actors` runs the code, one step at a time. `automata` remembers what each step did in each state of one actor, and `snapshot`
-tells when two such states are the same. `observers` and `lockstep` do as much for checkers. `search` visits all that these
-come to together, and `replay` does one `schedule` again without any of that.
+There is no time. `actors` runs the code one step at a time. `automata` caches the result of each step in each state of
+an actor, and `snapshot` decides whether two states are equal. `observers` and `lockstep` do the same for checkers.
+`search` explores the product of these states, and `replay` runs a single `schedule` without any caching.
 """

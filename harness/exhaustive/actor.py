@@ -1,4 +1,4 @@
-"""What nodes and clients have in common where there is no time: code and timers, and one step after another."""
+"""The base class of untimed nodes and clients: their code and timers, advanced one step at a time."""
 
 from __future__ import annotations
 
@@ -23,21 +23,21 @@ from .schedule import Envelope, Move
 from .snapshot import snapshot
 
 Observation: TypeAlias = Note | Event
-"""What checkers get to see: a note of the trace, or an event of the history."""
+"""What checkers observe: a trace note or a history event."""
 
 LIFE_NS: Final = 86_400 * SECOND
-"""The clock of each life begins so much later than that of the last."""
+"""The offset between the clocks of successive incarnations."""
 
 
 @dataclass
 class Reaction:
-    """What others can tell of one step.
+    """The externally visible effects of one step.
 
     Attributes:
-        sent: messages.
-        seen: notes and events, in order.
-        syncs: how often the handler waited for its disk.
-        findings: exceptions in the code.
+        sent: The messages sent.
+        seen: The notes and events, in order.
+        syncs: The number of disk syncs in the handler.
+        findings: The exceptions in the code.
     """
 
     sent: list[Envelope] = field(default_factory=list)
@@ -48,26 +48,24 @@ class Reaction:
 
 @dataclass
 class TimerClock:
-    """A clock that stands still, but for the delay of each timer that fires at its owner."""
+    """A clock that advances only when one of its owner's timers fires, by that timer's delay."""
 
     now_ns: int = 0
 
     def wall_ns(self) -> int:
-        """The same as the monotonic time."""
         return self.now_ns
 
     def monotonic_ns(self) -> int:
-        """How long its owner has waited."""
         return self.now_ns
 
 
 class Actor(ABC):
-    """A node or a client, through all its lives.
+    """A node or client across all its incarnations.
 
     Attributes:
-        name: n1, c0.
-        address: where it gets its messages in this life.
-        clock: of this life.
+        name: The name in plans, such as n1 or c0.
+        address: The address of the current incarnation.
+        clock: The clock of the current incarnation.
     """
 
     def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
@@ -80,24 +78,24 @@ class Actor(ABC):
         self._out, self._reaction = RecordingOutbox(), Reaction()
 
     def anew(self) -> Actor:
-        """The same one as it was before it started."""
+        """Return a new copy of this actor that has not been started."""
         return type(self)(self.name, self._plan, self._variant)
 
     def start(self) -> Reaction:
-        """Begin the first life."""
-        self._begin_life()
+        """Start the first incarnation."""
+        self._start_incarnation()
         return self._reaction
 
     def moves(self) -> Iterator[Move]:
-        """What it can do next without a message."""
+        """Yield the enabled steps other than message deliveries."""
         return (Move("fire", self.address, name=name) for name in sorted(self._timers))
 
     def can(self, move: Move) -> bool:
-        """Whether this is one of its own next steps, with a crash in it or without."""
+        """Return whether `move` is enabled, ignoring any crash within it."""
         return replace(move, crash_in_sync=0) in self.moves()
 
     def take(self, move: Move, message: Message | None = None) -> Reaction:
-        """Take one of its own steps, or the delivery of this message."""
+        """Take a local step, or deliver `message`."""
         self._reaction = Reaction()
         if move.do == "fire":
             self.clock.now_ns += self._timers.pop(move.name)
@@ -109,8 +107,8 @@ class Actor(ABC):
         return self._reaction
 
     def state(self) -> Hashable | None:
-        """All that its future depends on; clock and dice count where the code has kept them."""
-        held = (self._code, self._lives, sorted(self._timers.items()), self._kept())
+        """Return a snapshot of all state that affects future steps. The clock and RNG count if the code holds them."""
+        held = (self._code, self._lives, sorted(self._timers.items()), self._durable_state())
         return snapshot(held, without=(self._out, self._plan.settings))
 
     def _make(self, factory: Any, **more: Any) -> None:
@@ -121,17 +119,17 @@ class Actor(ABC):
         context = Context(self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **more)
         try:
             self._code = factory(context)
-        except Exception as error:  # noqa: BLE001  # whatever a factory raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a factory is a finding
             self._note("crash", self._found(error))
 
     def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
-        """Call a handler, and carry out its effects: up to the crash, if there is one."""
+        """Call a handler and apply its effects, up to the crash if there is one."""
         if self._code is None:
             return
         out, why, last_sync = self._out, "", move.crash_in_sync if move else 0
         try:
             getattr(self._code, handler)(*arguments, out)
-        except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
             why, last_sync = self._found(error), 1
         effects, out.effects = out.effects, []
         syncs = [place for place, effect in enumerate(effects) if effect.name == "sync"]
@@ -149,7 +147,7 @@ class Actor(ABC):
             case "set_timer", (name, delay_ns):
                 if type(delay_ns) is not int or delay_ns < 0:
                     raise UsageError(
-                        f"{self.name} sets timer {name!r} to {delay_ns!r}; a delay is an int, and not negative"
+                        f"{self.name} sets timer {name!r} to {delay_ns!r}; the delay must be a non-negative int"
                     )
                 self._timers[name] = delay_ns
             case "cancel_timer", (name,):
@@ -169,21 +167,21 @@ class Actor(ABC):
         return f"{type(error).__name__} at {place_of(error)}"
 
     @abstractmethod
-    def _begin_life(self) -> None:
-        """Make the code anew."""
+    def _start_incarnation(self) -> None:
+        """Create a new instance of the code."""
 
     @abstractmethod
     def _take(self, move: Move) -> None:
-        """A step that only this kind of actor has."""
+        """Take a step that is specific to this kind of actor."""
 
     @abstractmethod
     def _own_effect(self, effect: Effect, move: Move | None) -> None:
-        """An effect that only this kind of actor has."""
+        """Apply an effect that is specific to this kind of actor."""
 
     @abstractmethod
     def _crash(self, why: str, *, restarts: bool) -> None:
-        """End this life."""
+        """End the current incarnation."""
 
     @abstractmethod
-    def _kept(self) -> Any:
-        """What outlives the code."""
+    def _durable_state(self) -> Any:
+        """Return the state that survives a crash."""

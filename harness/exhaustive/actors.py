@@ -1,4 +1,4 @@
-"""A node with its disk, and a client with its operations."""
+"""The two kinds of actor: a node with its disk, and a client with its operations."""
 
 from __future__ import annotations
 
@@ -18,18 +18,17 @@ from .schedule import ANY_NODE, Move
 
 
 class NodeActor(Actor):
-    """A node. After a crash it starts again at once: to others, one that is down is one that takes no step."""
+    """A node. It restarts immediately after a crash, because being down is indistinguishable from taking no steps."""
 
     def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
         super().__init__(name, plan, variant)
         self._disk = NodeDisk(0)
 
     def moves(self) -> Iterator[Move]:
-        """Its timers, and a crash."""
         yield from super().moves()
         yield Move("crash", self.address)
 
-    def _begin_life(self) -> None:
+    def _start_incarnation(self) -> None:
         self._note("restart" if self._lives else "start")
         self._make(self._variant.nodes, stored=self._disk.stored)
         self._handle(None, "on_start")
@@ -53,14 +52,14 @@ class NodeActor(Actor):
         self._disk.crash()
         self._code, self._timers = None, {}
         if restarts:
-            self._begin_life()
+            self._start_incarnation()
 
-    def _kept(self) -> Any:
+    def _durable_state(self) -> Any:
         return self._disk
 
 
 class ClientActor(Actor):
-    """A client with its operations. When nobody knows how one ended, it goes on with a new process and address."""
+    """A client with its operations. After an indeterminate operation it continues with a new process and address."""
 
     def __init__(self, name: str, plan: Plan, variant: Variant) -> None:
         super().__init__(name, plan, variant)
@@ -70,7 +69,7 @@ class ClientActor(Actor):
         self._observed: dict[Any, Value] = {}
 
     def moves(self) -> Iterator[Move]:
-        """Its timers, and the next operation; to give up the last one would tell no checker anything."""
+        """Yield timers and the next operation. The last operation is never abandoned, since no checker could use that."""
         yield from super().moves()
         if self._left and self._open:
             yield Move("give-up", self.address)
@@ -80,7 +79,7 @@ class ClientActor(Actor):
             for node in self._plan.node_ids if planned.node == ANY_NODE else (planned.node,):
                 yield Move("invoke", self.address, node, planned.action, body)
 
-    def _begin_life(self) -> None:
+    def _start_incarnation(self) -> None:
         self.address = f"{self.name}.{self._lives + 1}" if self._lives else self.name
         self._make(self._variant.client)
 
@@ -110,7 +109,7 @@ class ClientActor(Actor):
             case "info":
                 self._give_up(result)
             case _:
-                raise UsageError(f"{self.name} completes an operation with {outcome!r}; say ok, fail or info")
+                raise UsageError(f"{self.name} completes an operation with {outcome!r}; use ok, fail or info")
         self._open = None
 
     def _crash(self, why: str, *, restarts: bool) -> None:  # noqa: ARG002  # a client is always replaced
@@ -120,20 +119,20 @@ class ClientActor(Actor):
     def _give_up(self, why: Value) -> None:
         self._record(Kind.INFO, error=why)
         self._open = None
-        self._begin_life()
+        self._start_incarnation()
 
-    def _record(self, kind: Kind, **told: Any) -> None:
+    def _record(self, kind: Kind, **fields: Any) -> None:
         if self._open is not None:
             clients = max(each.client for each in self._plan.operations) + 1
-            told |= {"action": self._open.action, "key": self._open.key, "session": self._number}
-            self._reaction.seen.append(Event(process=self._number + (self._lives - 1) * clients, kind=kind, **told))
+            fields |= {"action": self._open.action, "key": self._open.key, "session": self._number}
+            self._reaction.seen.append(Event(process=self._number + (self._lives - 1) * clients, kind=kind, **fields))
 
-    def _kept(self) -> Any:
+    def _durable_state(self) -> Any:
         return len(self._left), self._open, self._observed
 
 
 def actors_of(plan: Plan, variant: Variant) -> list[Actor]:
-    """All nodes and clients of a plan, before they start."""
+    """Return all nodes and clients of a plan, not yet started."""
     clients = sorted({each.client for each in plan.operations})
     nodes = [NodeActor(name, plan, variant) for name in plan.node_ids]
     return [*nodes, *(ClientActor(f"c{number}", plan, variant) for number in clients)]

@@ -1,7 +1,7 @@
-"""The states of one actor, found by running its code.
+"""The state machine of one actor, discovered by running its code.
 
-Code is never copied, for a coroutine cannot be. A state is reached again by the steps that led to it first, and each of them
-must do what it did then.
+Code objects are never copied, because coroutines cannot be. A state is restored by replaying the steps that first led
+to it, and each step must have the same effects as before.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Past = tuple[tuple[Move, Message | None, Reaction], ...]
 
 
 class ActorState(NamedTuple):
-    """How an actor came to a state, its address there, and what it can do without a message."""
+    """The steps that led to an actor's state, its address there, and its enabled local steps."""
 
     past: Past
     address: str
@@ -26,12 +26,12 @@ class ActorState(NamedTuple):
 
 
 class Automaton:
-    """One actor in all schedules.
+    """The states of one actor across all schedules.
 
     Attributes:
-        states: by number; it starts in 0.
-        started: what it did when it started.
-        is_opaque: some state had no snapshot, and is taken for no other.
+        states: The states by number. The initial state is 0.
+        started: The effects of starting the actor.
+        is_opaque: Whether some state had no snapshot, and so was not merged with any other.
     """
 
     def __init__(self, actor: Actor) -> None:
@@ -43,16 +43,18 @@ class Automaton:
         self._number(actor, ())
 
     def after(self, state: int, move: Move, message: Message | None) -> tuple[int, Reaction]:
-        """The state that a step leads to, and what others can tell of it.
+        """Return the successor state and the effects of a step.
 
         Raises:
-            NondeterministicRun: the same steps did something else before.
+            NondeterministicRun: The same steps had different effects earlier.
         """
         past = self.states[state].past
         actor = self._after(past)
         reaction = self._take(actor, move, message)
         past = (*past, (move, message, reaction))
-        if move not in self._repeated:  # even one that leads to no new state is taken twice somewhere
+        if (
+            move not in self._repeated
+        ):  # repeat each step once to detect nondeterminism, even if it leads to no new state
             self._repeated.add(move)
             self._after(past)
         return self._number(actor, past), reaction
@@ -60,19 +62,19 @@ class Automaton:
     def _after(self, past: Past) -> Actor:
         actor = self._actor.anew()
         if actor.start() != self.started:
-            raise self._strays("it starts in two ways")
+            raise self._nondeterminism("two starts had different effects")
         for move, message, reaction in past:
             if self._take(actor, move, message) != reaction:
-                raise self._strays(f"'{move}' has two outcomes")
+                raise self._nondeterminism(f"'{move}' has two outcomes")
         return actor
 
     def _take(self, actor: Actor, move: Move, message: Message | None) -> Reaction:
         if message is None and not actor.can(move):
-            raise self._strays("the same steps set other timers")
+            raise self._nondeterminism("the same steps set different timers")
         return actor.take(move, message)
 
-    def _strays(self, how: str) -> NondeterministicRun:
-        return NondeterministicRun(self._actor.name, f"{how}; keep no state in a module or a class")
+    def _nondeterminism(self, how: str) -> NondeterministicRun:
+        return NondeterministicRun(self._actor.name, f"{how}; do not store state in a module or class")
 
     def _number(self, actor: Actor, past: Past) -> int:
         key = actor.state()

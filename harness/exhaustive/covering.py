@@ -1,4 +1,4 @@
-"""States with the same actors and observers, and whether one of them can do all that a new one can."""
+"""State subsumption: among states with equal actors and observers, skip those that an earlier state covers."""
 
 from __future__ import annotations
 
@@ -11,31 +11,31 @@ from .space import Amounts, bits_of
 ANYBODY: Final = -1
 
 Means: TypeAlias = tuple[int, Amounts, int]
-"""What the next step can draw on: the messages in flight, what is left of the bounds, and the actor whose turn it is."""
+"""The resources of a state: the messages in flight, the remaining bounds, and the actor that must move next."""
 
 FEW: Final = 16
-"""So many are compared one by one; more get an index."""
+"""The largest list that is searched linearly. Longer lists use an index."""
 
 
 class Covering(list[Means]):
-    """The means of such states."""
+    """The resources of the visited states that have the same actors and observers."""
 
     __slots__ = ("_holders", "_indexed")
 
-    def admit(self, means: Means) -> bool:
-        """Take these in, unless others have all of them; answers whether it did."""
-        bag, left, turn = means
+    def admit(self, resources: Means) -> bool:
+        """Add `resources` unless an existing entry covers them, and return whether they were added."""
+        bag, left, turn = resources
         for other_bag, other_left, other_turn in self if len(self) <= FEW else self._holding(bag):
             if bag & other_bag == bag and other_turn in {ANYBODY, turn} and all(map(ge, other_left, left)):
                 return False
-        self.append(means)
+        self.append(resources)
         if len(self) == FEW:
             self._holders: dict[int, int] = {}
             self._indexed = 0
         return True
 
     def _holding(self, bag: int) -> Iterator[Means]:
-        """Those that have all these messages. The index has, for each message, the places of its holders as bits."""
+        """Yield the entries that contain all messages in `bag`. The index maps each message to a bit set of entries."""
         holders = self._holders
         for place in range(self._indexed, len(self)):
             for bit in bits_of(self[place][0]):
@@ -48,12 +48,12 @@ class Covering(list[Means]):
 
 
 class Uncovered(set[Means]):
-    """The same for a search without reductions."""
+    """The replacement for `Covering` in a search without reductions."""
 
     __slots__ = ()
 
-    def admit(self, means: Means) -> bool:
-        """Take these in; answers whether they are new."""
-        is_new = means not in self
-        self.add(means)
+    def admit(self, resources: Means) -> bool:
+        """Add `resources` and return whether they are new."""
+        is_new = resources not in self
+        self.add(resources)
         return is_new

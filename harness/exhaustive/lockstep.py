@@ -1,4 +1,4 @@
-"""A specification that goes along with the code: each step of a node must be one that the protocol has there."""
+"""Incremental trace validation during the search: each step of a node must be allowed by the protocol."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ from .observer import Halt
 from .snapshot import snapshot
 
 Place: TypeAlias = tuple[int, int]
-"""How far one run is: what the map remembers of its notes, and the states that the protocol may be in."""
+"""The position in one protocol run: the state of the mapping's reader, and the set of possible protocol states."""
 
 Numbers: TypeAlias = tuple[int, ...]
 
 
 def goes_in_step(mapping: LogMap) -> bool:
-    """Whether a map reads notes as they come. One that first looks at the whole trace cannot go along."""
+    """Return whether a trace mapping reads notes one at a time. One that needs the whole trace cannot be used here."""
     read = getattr(mapping, "read", None)
     return not hasattr(mapping, "knowing") and (read is None or inspect.isgeneratorfunction(read))
 
 
 class LockStep:
-    """Follows a map as `Refines` does, a step at a time; each run by itself, where the map tells several apart."""
+    """The incremental form of `Refines`. If the mapping separates several protocol runs, each is validated separately."""
 
     def __init__(self, mapping: LogMap, nodes: tuple[str, ...]) -> None:
         self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
@@ -43,11 +43,10 @@ class LockStep:
         self._parts = cache(self._by_run)
 
     def heeds(self, seen: Observation, /) -> bool:
-        """Whether it is a note that belongs to a run."""
+        """Return whether `seen` is a note that belongs to a protocol run."""
         return isinstance(seen, Note) and (self._run_of is None or self._run_of(_named(seen)) is not None)
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
-        """Where each run is then."""
         runs = dict(self._states[state])
         for run, part in self._parts(seen).items():
             follower, before = runs.get(run) or (self._follower(part[0]), (0, 0))
@@ -76,11 +75,11 @@ class LockStep:
 
 
 class _Follower:
-    """One run of a protocol in all schedules.
+    """Validates one protocol run across all schedules.
 
     Args:
-        mapping: as it is for this run.
-        header: what comes before the first note.
+        mapping: The trace mapping, specialized for this run.
+        header: The events that precede the first note.
     """
 
     def __init__(self, mapping: LogMap, header: tuple[Event, ...]) -> None:
@@ -93,7 +92,7 @@ class _Follower:
         self._read, self._follow = cache(self._read_on), cache(self._follow_one)
 
     def after(self, place: Place, seen: tuple[Note, ...]) -> Place | Halt:
-        """The place after these notes. What the map still holds back must fit, too: the trace may end here."""
+        """Return the position after these notes. Events that the mapping buffers must also fit: the trace may end here."""
         reading, given, held_back = self._read(place[0], seen)
         frontier = self._through(place[1], given)
         if isinstance(frontier, Halt):
@@ -118,7 +117,7 @@ class _Follower:
         return self._frontiers.number(frozenset(states), states)
 
     def _read_on(self, reading: int, seen: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
-        """What the map remembers after these notes, the events that it gives for them, and those that it holds back."""
+        """Return the reader's state after these notes, the events that it emits for them, and the events that it buffers."""
         past, done = self._readings[reading]
         past = (*past, *map(_named, seen))
         memory, given, held_back = _paused(self._mapping, past)
@@ -129,7 +128,7 @@ class _Follower:
 
 
 def _paused(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
-    """The variables of the map's `read` when it asks for the next note, what it has given until then, and what after."""
+    """Run the mapping's `read` until it requests the next note. Return its variables, emitted and buffered events."""
     if not hasattr(mapping, "read"):
         return (), list(past), []
     events: list[Event] = []
@@ -144,20 +143,20 @@ def _paused(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, 
         frame = inspect.currentframe()
         askers = takewhile(lambda each: each[0].f_code is not _paused.__code__, walk_stack(frame and frame.f_back))
         variables = [(asker.f_lasti, sorted(asker.f_locals.items())) for asker, _ in askers]
-        if given:  # or else it may be collecting all notes where no variable shows them
+        if given:  # otherwise it may be collecting all notes where no variable shows them
             memory = snapshot(variables, without=(fed,))
 
     fed = source()
     for event in mapping.read(fed):
-        events.append(event)  # noqa: PERF402  # the source counts them meanwhile
+        events.append(event)  # noqa: PERF402  # noqa: PERF402  # `source` reads the length during the loop
     return memory, events[:given], list(mapping.read(iter(past)))[given:]
 
 
 def _named(note: Note) -> Event:
-    """A note as a map gets it."""
+    """Convert a note to the event that a trace mapping receives."""
     _, event = notes(Trace([note]))
     return event
 
 
 IDLE: Final = _named(Note(0, "n1", "timer", ("",)))
-"""A note that any full trace may have anywhere. It takes the place of the last one in the variables of a loop."""
+"""A note that can appear anywhere in a full trace. It overwrites the last real note in the reader's loop variables."""

@@ -1,4 +1,4 @@
-"""Small numbers in the place of large states."""
+"""Interning of large states as small integers."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ T = TypeVar("T")
 
 
 class Numbering(list[T]):
-    """The first thing that came with each key, in the order in which they came."""
+    """A list of the first value seen for each key, in order of arrival."""
 
     def __init__(self) -> None:
         super().__init__()
         self._numbers: dict[Hashable, int] = {}
 
-    def number(self, key: Hashable | None, thing: T) -> int:
-        """The place of the first thing with this key; one without a key is like no other."""
+    def number(self, key: Hashable | None, value: T) -> int:
+        """Return the index for `key`, appending `value` if the key is new. A key of None is always new."""
         number = len(self) if key is None else self._numbers.setdefault(key, len(self))
         if number == len(self):
-            self.append(thing)
+            self.append(value)
         return number

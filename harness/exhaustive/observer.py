@@ -1,4 +1,4 @@
-"""A checker as an automaton. What it remembers is part of each state, so no schedules are merged that it could tell apart."""
+"""Checkers as automata. Their state is part of the search state, so schedules that they distinguish are never merged."""
 
 from __future__ import annotations
 
@@ -9,27 +9,27 @@ from .actor import Observation
 
 
 class Halt(NamedTuple):
-    """A checker follows a schedule no further: it has this doubt, or, without one, it is refuted."""
+    """The end of checking for a schedule: undecided for the given reason, or refuted if the reason is empty."""
 
     doubt: str = ""
 
 
 class Observer(Protocol):
-    """Follows schedules; its states are numbers, and it begins in 0."""
+    """A checker that follows schedules step by step. Its states are numbers, starting at 0."""
 
     def heeds(self, seen: Observation, /) -> bool:
-        """Whether this can mean anything to it, in any state."""
+        """Return whether this observation can affect the observer in any state."""
         ...
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
-        """Its state after what it heeds of one step."""
+        """Return the state after the relevant observations of one step."""
         ...
 
 
 def failure_of_checker(error: Exception) -> str:
-    """Why nobody knows, where a checker has raised this."""
+    """Return the reason for an undecided verdict after a checker raised `error`."""
     return f"its checker raised {type(error).__name__}: {error} ({place_of(error)})"
 
 
 class StartOver(Exception):
-    """An observer has merged states that its checker can tell apart after all, and will do so no more."""
+    """Raised to restart the search after an observer merged states that its checker turns out to distinguish."""

@@ -1,4 +1,4 @@
-"""The observer for each kind of checker: monitors of a trace, checkers of a history, and those of which nothing is known."""
+"""The observer for each kind of checker: trace monitors, history checkers, and opaque checkers."""
 
 from __future__ import annotations
 
@@ -21,61 +21,59 @@ from .replay import evidence_of
 from .snapshot import snapshot
 
 
-def observers_of(judge: Judge, plan: Plan) -> list[Observer]:
-    """Those that together refute what the judge refutes."""
-    if isinstance(judge, AllOf):
-        return [observer for each in judge.judges for observer in observers_of(each, plan)]
-    if isinstance(judge, Refines) and goes_in_step(judge.mapping):
-        return [LockStep(judge.mapping, plan.node_ids)]
-    monitor = _monitor_of(judge)
-    return [Recorded(judge, plan) if monitor is None else Monitored(monitor, plan.node_ids)]
+def observers_of(checker: Judge, plan: Plan) -> list[Observer]:
+    """Return observers that together refute exactly what `checker` refutes."""
+    if isinstance(checker, AllOf):
+        return [observer for each in checker.judges for observer in observers_of(each, plan)]
+    if isinstance(checker, Refines) and goes_in_step(checker.mapping):
+        return [LockStep(checker.mapping, plan.node_ids)]
+    monitor = _monitor_of(checker)
+    return [Recorded(checker, plan) if monitor is None else Monitored(monitor, plan.node_ids)]
 
 
-def is_understood(judge: Judge) -> bool:
-    """Whether it is known what a judge looks at. Any other may measure time, or wait for the end of a run."""
-    if isinstance(judge, AllOf):
-        return all(map(is_understood, judge.judges))
-    if isinstance(judge, Refines):
-        return goes_in_step(judge.mapping)
-    return isinstance(judge, OnHistory) or _monitor_of(judge) is not None
+def is_understood(checker: Judge) -> bool:
+    """Return whether the checker's inputs are known. An opaque checker may measure time or need a complete run."""
+    if isinstance(checker, AllOf):
+        return all(map(is_understood, checker.judges))
+    if isinstance(checker, Refines):
+        return goes_in_step(checker.mapping)
+    return isinstance(checker, OnHistory) or _monitor_of(checker) is not None
 
 
-def _monitor_of(judge: Judge) -> SafetyProperty | None:
-    """The property that is all of a judge."""
-    checker: object = judge.checker if isinstance(judge, OnTrace) else judge
-    is_plain = all(
-        getattr(type(checker), name, None) is getattr(SafetyProperty, name) for name in ("__call__", "check")
-    )
-    return checker if isinstance(checker, SafetyProperty) and is_plain else None
+def _monitor_of(checker: Judge) -> SafetyProperty | None:
+    """Return the safety property that `checker` consists of, or None."""
+    inner: object = checker.checker if isinstance(checker, OnTrace) else checker
+    is_plain = all(getattr(type(inner), name, None) is getattr(SafetyProperty, name) for name in ("__call__", "check"))
+    return inner if isinstance(inner, SafetyProperty) and is_plain else None
 
 
 class Recorded:
-    """Remembers all in its order, and asks the judge after each step; of a checker of histories, the history alone."""
+    """Stores all observations and runs the checker after each step. For a history checker it stores only events."""
 
-    def __init__(self, judge: Judge, plan: Plan) -> None:
-        self._judge, self._plan = judge, plan
+    def __init__(self, checker: Judge, plan: Plan) -> None:
+        self._checker, self._plan = checker, plan
         self._pasts: list[tuple[Observation, ...]] = [()]
 
     def heeds(self, seen: Observation, /) -> bool:
-        """Whether the judge gets to see it."""
-        return isinstance(seen, Event) or not isinstance(self._judge, OnHistory)
+        return isinstance(seen, Event) or not isinstance(self._checker, OnHistory)
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
-        """A state of its own."""
+        """Return a new state. States are never merged."""
         past = self._pasts[state] + seen
-        match self._judge(evidence_of(self._plan, [(each,) for each in past])):
+        match self._checker(evidence_of(self._plan, [(each,) for each in past])):
             case Refuted():
                 return Halt()
             case Undecided(reason, is_vacuous=False):
-                return Halt(reason or "its checker cannot tell")
+                return Halt(reason or "its checker is undecided")
         self._pasts.append(past)
         return len(self._pasts) - 1
 
 
 class Monitored:
-    """Remembers what the monitor of a safety property does.
+    """Tracks the state of a safety property's monitor.
 
-    The order in which its tables were filled does not count, as long as it has only ever looked keys up in them.
+    The insertion order of the monitor's dictionaries is ignored, as long as the monitor has only looked up keys in
+    them.
     """
 
     def __init__(self, checker: SafetyProperty, nodes: tuple[str, ...]) -> None:
@@ -90,14 +88,13 @@ class Monitored:
         self._pasts.number(self._key(self._monitor()), ())
 
     def heeds(self, seen: Observation, /) -> bool:
-        """Whether it is a note of a kind that the property reads."""
         return isinstance(seen, Note) and (not self._checker.heeds or seen.kind in self._checker.heeds)
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
-        """The state of the monitor.
+        """Return the monitor's state after these notes.
 
         Raises:
-            StartOver: it has gone through a table.
+            StartOver: The monitor iterated over a dictionary, so its order matters.
         """
         past = (*self._pasts[state], *(note for note in seen if isinstance(note, Note)))
         monitor = self._monitor()
@@ -106,7 +103,7 @@ class Monitored:
             is_refuted = any(monitor.observe(replace(note, time=NO_TIME)) for note in past)
             key = self._key(monitor)
             is_refuted = is_refuted or monitor.conclude() is not None
-        except _TimeRead:  # as every story does
+        except _TimeRead:  # every explanation reads the time
             timed = Trace((replace(note, time=place) for place, note in enumerate(past)), nodes=self._nodes)
             return Halt("" if isinstance(self._checker.check(timed), Refuted) else "its checker measures time")
         if any(table.is_iterated for table in tables.values()):
@@ -139,7 +136,7 @@ def _iterating(name: str) -> Callable[..., Any]:
 
 
 class _WatchedDict(dict[Any, Any]):
-    """A dictionary that knows whether anybody has seen its order."""
+    """A dictionary that records whether its order has been observed."""
 
     is_iterated = False
     __iter__, __reversed__, popitem = map(_iterating, ("__iter__", "__reversed__", "popitem"))
@@ -147,11 +144,11 @@ class _WatchedDict(dict[Any, Any]):
 
 
 class _TimeRead(Exception):
-    """A monitor has computed with the time of a note."""
+    """Raised when a monitor computes with the time of a note."""
 
 
 class _NoTime:
-    """The time of a note, where there is none: it can be kept, and nothing else."""
+    """A placeholder for the time of a note. It can be stored, but any other use raises `_TimeRead`."""
 
     def _read(self, *_: object) -> Any:
         raise _TimeRead

@@ -1,4 +1,4 @@
-"""One schedule, done by living nodes from its first step to its last: nothing is hashed, and nothing remembered."""
+"""Runs one schedule from start to end on live actors, without snapshots or caching."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from .schedule import Envelope, Move, ScheduledPlan
 
 
 class UntimedWorld:
-    """Nodes, clients, and the messages between them.
+    """The nodes, the clients, and the messages between them.
 
     Attributes:
-        actors: by name.
-        flight: what was sent and not delivered.
-        reactions: to the start, and to each step since.
+        actors: The actors by name.
+        flight: The messages that were sent and not yet delivered.
+        reactions: The effects of the start and of each step since.
     """
 
     def __init__(self, plan: Plan, variant: Variant) -> None:
@@ -35,7 +35,7 @@ class UntimedWorld:
         self.flight = list(self.reactions[0].sent)
 
     def take(self, move: Move) -> bool:
-        """Take a step; answers whether that is possible."""
+        """Take a step, and return whether it was possible."""
         actor, reaction = self.actors[move.at.partition(".")[0]], None
         if actor.can(move):
             reaction = actor.take(move)
@@ -46,7 +46,7 @@ class UntimedWorld:
         return reaction is not None
 
     def _delivered(self, move: Move) -> Envelope | None:
-        """The message that is meant; where the code has changed, the oldest of its type between the two."""
+        """Return the message that `move` delivers. If the code has changed, use the oldest of its type on that link."""
         between = [(place, each.delivery()) for place, each in enumerate(self.flight) if each.to == move.at]
         alike = [
             (each.body != move.body, place)
@@ -60,7 +60,7 @@ class UntimedWorld:
 
 
 def together(reactions: Iterable[Reaction]) -> Reaction:
-    """Several as one."""
+    """Merge several reactions into one."""
     whole = Reaction()
     for each in reactions:
         whole.sent += each.sent
@@ -70,11 +70,11 @@ def together(reactions: Iterable[Reaction]) -> Reaction:
 
 
 def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, ...]]:
-    """The run, and the numbers of the steps that were left out since the code no longer has them.
+    """Run a schedule. Return the run, and the numbers of the steps that were skipped as no longer possible.
 
     Raises:
-        UsageError: there is no such variant or mutant, or the system misuses the world.
-        NondeterministicRun: a handler reached out of the world.
+        UsageError: The variant or a mutant does not exist, or the system misuses the node API.
+        NondeterministicRun: A handler triggered a determinism guard.
     """
     variant = system.variant(plan.variant, plan.mutants)
     plan = replace(plan, settings={**variant.settings, **plan.settings})
@@ -97,7 +97,7 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
 
 
 def evidence_of(plan: Plan, steps: Sequence[Sequence[Observation]]) -> Evidence:
-    """What checkers see of these steps. Events have no time; that of a note is the number of its step."""
+    """Return the history and trace of these steps. Events have no time; a note's time is its step number."""
     events = [each for step in steps for each in step if isinstance(each, Event)]
     notes = [replace(each, time=number) for number, step in enumerate(steps) for each in step if isinstance(each, Note)]
     return Evidence(History.of_events(events, header=header_of(plan)), Trace(notes, nodes=plan.node_ids))

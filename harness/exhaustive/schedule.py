@@ -1,4 +1,4 @@
-"""Schedules as data: their steps, their bounds, and the plan that has one."""
+"""Schedules as data: steps, bounds, and the plan type that holds a schedule."""
 
 from __future__ import annotations
 
@@ -13,21 +13,21 @@ from ...impl.node import Message
 from ..plan import Plan, read_as
 
 ANY_NODE: Final = "*"
-"""As the node of an operation: each of them is tried."""
+"""As the node of an operation, means that every node is tried."""
 
 
 class Move(msgspec.Struct, frozen=True, omit_defaults=True):
     """One step of a schedule.
 
     Attributes:
-        do: a client invokes its next operation, or gives it up; a message is delivered; a timer fires; a node crashes, and
-            starts again.
-        at: the address of the node or client that takes the step.
-        peer: who sent the message, or the node that an operation turns to.
-        name: of the timer, the type of message, or the action.
-        body: the fields of the message, or key and argument of the operation, as JSON.
-        stays: a copy of the message stays in flight.
-        crash_in_sync: the node crashes before this `sync` of the handler (from 1) has ended, and starts again; 0: it does not.
+        do: A client invokes or abandons an operation, a message is delivered, a timer fires, or a node crashes and
+            restarts.
+        at: The address of the node or client that takes the step.
+        peer: The sender of the message, or the node that the operation is sent to.
+        name: The timer name, message type or action.
+        body: The fields of the message, or the key and argument of the operation, as JSON.
+        stays: Whether a duplicate of the message stays in flight.
+        crash_in_sync: If not 0, the node crashes and restarts before the handler's n-th `sync` completes.
     """
 
     do: Literal["invoke", "give-up", "deliver", "fire", "crash"]
@@ -41,8 +41,8 @@ class Move(msgspec.Struct, frozen=True, omit_defaults=True):
     def __str__(self) -> str:
         does = {
             "invoke": f"invokes {self.name}({self.body})" + (f" at {self.peer}" if self.peer else ""),
-            "give-up": "gives its operation up",
-            "deliver": f"gets {'a copy of ' if self.stays else ''}{self.name} from {self.peer}",
+            "give-up": "abandons its operation",
+            "deliver": f"receives {'a copy of ' if self.stays else ''}{self.name} from {self.peer}",
             "fire": f"times out ({self.name})",
             "crash": "crashes and restarts",
         }[self.do]
@@ -52,14 +52,14 @@ class Move(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Envelope(msgspec.Struct, frozen=True):
-    """A message with its sender and its receiver."""
+    """A message with its sender and receiver."""
 
     sender: str
     to: str
     message: Message
 
     def delivery(self) -> Move:
-        """The step in which it arrives."""
+        """Return the step that delivers this message."""
         body = msgspec.json.encode(msgspec.structs.asdict(self.message), enc_hook=_plain, order="deterministic")
         return Move("deliver", self.to, self.sender, str(self.message.__struct_config__.tag), body.decode())
 
@@ -69,14 +69,14 @@ def _plain(value: Any) -> Any:
 
 
 class ScheduleBounds(msgspec.Struct, frozen=True, kw_only=True):
-    """How much one schedule may have. Losses need no bound: no schedule has to deliver a message.
+    """The bounds on one schedule. Message loss needs no bound, because a schedule need not deliver every message.
 
     Attributes:
-        crashes: of all nodes together.
-        timers: firings of timers, and operations that clients give up.
-        messages: that are sent.
-        duplicates: deliveries that leave a copy in flight.
-        terms: the highest `term` that a node may note; None: any.
+        crashes: The total number of crashes.
+        timers: The number of timer firings plus abandoned operations.
+        messages: The number of messages sent.
+        duplicates: The number of deliveries that leave a copy in flight.
+        terms: The highest `term` that a node may record in a note, or None for no limit.
     """
 
     crashes: int = 0
@@ -87,28 +87,20 @@ class ScheduleBounds(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ScheduledPlan(Plan, frozen=True, kw_only=True):
-    """A plan whose steps say what happens next, in place of times, links and faults."""
+    """A plan with an explicit schedule of steps instead of times, links and faults."""
 
     schedule: tuple[Move, ...]
 
 
-def has_schedule(path: Path) -> bool:
-    """Whether the file is meant as such a plan; what is wrong with it is for its reader to say."""
-    try:
-        return "schedule" in msgspec.json.decode(path.read_bytes(), type=dict[str, msgspec.Raw])
-    except (OSError, msgspec.DecodeError, RecursionError):
-        return False
-
-
 def read_scheduled(path: Path) -> ScheduledPlan:
-    """The plan in a file.
+    """Read a plan with a schedule.
 
     Raises:
-        UsageError: the file cannot be read, or holds no such plan.
+        UsageError: The file cannot be read or is not such a plan.
     """
     plan = read_as(ScheduledPlan, path, "upheld exhaust")
     names = [*plan.node_ids, *dict.fromkeys(f"c{each.client}" for each in plan.operations)]
     for number, move in enumerate(plan.schedule, 1):
         if move.at.partition(".")[0] not in names:
-            raise UsageError(f"{path}: step {number} is taken by {move.at!r}; name one of {', '.join(names)}")
+            raise UsageError(f"{path}: step {number} names unknown actor {move.at!r}; use one of {', '.join(names)}")
     return plan

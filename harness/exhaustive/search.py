@@ -1,11 +1,12 @@
-"""Visits all states breadth first, so that the first schedule that refutes is a shortest one.
+"""Breadth-first search of the state space, so that the first failing schedule is a shortest one.
 
-Two reductions leave schedules out. For each that they leave out, one stays that is no longer and shows observers the same.
+Two reductions skip schedules. For each skipped schedule, one remains that is no longer and gives the same observations.
 
-- *Partial order.* A step that sends nothing and shows nothing commutes with all later steps of other actors. It can wait until
-  just before the next step of its own actor, or be left out if there is none. So after such a step only that actor goes on.
-- *Covering.* No message has to arrive, and no bound has to be used up. So a state can do nothing new where an earlier one had
-  the same actors and observers, and at least its messages and as much of each bound left.
+- *Partial-order reduction.* A step with no messages and no observations commutes with all later steps of other actors.
+  It can be postponed until just before its actor's next step, or dropped if there is none. After such a step,
+  therefore, only that actor moves.
+- *Covering.* No message has to arrive, and no bound has to be used up. A state is therefore redundant if an earlier one
+  had the same actors and observers, a superset of its messages, and at least as much left of each bound.
 """
 
 from __future__ import annotations
@@ -34,17 +35,17 @@ from .space import REFUTED, SPENT, StateSpace, Transition
 INTERRUPTED: Final = "it was interrupted"
 
 Parts: TypeAlias = tuple[int, ...]
-"""The state of each actor, and last that of all observers."""
+"""The state of each actor, followed by the combined state of the observers."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class SearchOptions:
-    """How to search.
+    """The options of a search.
 
     Attributes:
-        reduces: whether schedules are left out that others stand for.
-        states_max, seconds_max: when to give up.
-        progress: is told now and then how many states there are, and how long their schedules.
+        reduces: Whether to apply partial-order reduction and covering.
+        states_max, seconds_max: The limits at which the search stops.
+        progress: Called periodically with the number of states and the current depth.
     """
 
     reduces: bool = True
@@ -54,43 +55,42 @@ class SearchOptions:
 
 
 class ScheduleSearch:
-    """One search. States are numbered as they are found.
+    """One search. States are numbered in order of discovery.
 
     Attributes:
-        space: what is searched.
-        steps: how many were tried.
-        is_refuted: whether the last state refutes a claim.
-        cut_short: why not all states were visited, although none refutes.
+        steps: The number of transitions tried.
+        is_refuted: Whether the last state refutes a claim.
+        cut_short: The reason why the search stopped early without a refutation, or "".
     """
 
     def __init__(self, space: StateSpace, options: SearchOptions) -> None:
         self.space, self._options = space, options
         self.steps, self.is_refuted, self.cut_short = 0, False, ""
         self._parents: list[int] = []
-        self._ways: list[Transition] = []
+        self._transitions: list[Transition] = []
         self._known: dict[Parts, Covering | Uncovered] = defaultdict(Covering if options.reduces else Uncovered)
         self._waiting: deque[tuple[Parts, Means]] = deque()
 
     @property
     def states(self) -> int:
-        """How many were found."""
-        return len(self._ways) + 1
+        """The number of states found."""
+        return len(self._transitions) + 1
 
     @property
     def depth(self) -> int:
-        """How many steps lead to the last of them."""
+        """The number of steps that lead to the last state."""
         return len(self.path(self.states - 1))
 
     def path(self, state: int) -> list[Transition]:
-        """The steps that led to a state first."""
+        """Return the steps that first led to `state`."""
         found = []
         while state:
-            found.append(self._ways[state - 1])
+            found.append(self._transitions[state - 1])
             state = self._parents[state - 1]
         return found[::-1]
 
     def run(self, bounds: ScheduleBounds, deadline: float) -> None:
-        """Search until all is seen, a claim is refuted, or a limit is reached."""
+        """Search until all states are visited, a claim is refuted, or a limit is reached."""
         self._begin(bounds)
         options, state = self._options, 0
         while self._waiting and not self.is_refuted:
@@ -98,11 +98,9 @@ class ScheduleSearch:
                 self.cut_short = f"there are more than {options.states_max:,} states; lower --bounds or raise --states"
                 return
             if not state % 64:
-                gc.collect(0)  # nodes that have done their step; to look through all states each time would take long
+                gc.collect(0)  # frees discarded actors; a full collection would scan every state
                 if monotonic() > deadline:
-                    self.cut_short = (
-                        "the time is up, and another machine may get further; lower --bounds or raise --timeout"
-                    )
+                    self.cut_short = "the time limit was reached (a faster machine may get further); lower --bounds or raise --timeout"
                     return
                 if options.progress:
                     options.progress(self.states, self.depth)
@@ -119,46 +117,46 @@ class ScheduleSearch:
         self._admit(parts, (space.flight.with_sent(0, sent), left, ANYBODY))
         self.is_refuted = parts[-1] == REFUTED
 
-    def _expand(self, state: int, parts: Parts, means: Means) -> None:
+    def _expand(self, state: int, parts: Parts, resources: Means) -> None:
         space, flight, reduces = self.space, self.space.flight, self._options.reduces
-        bag, left, turn = means
+        bag, left, turn = resources
         actors: Sequence[int] = range(len(space.automata)) if turn == ANYBODY else (turn,)
         for actor in actors:
             address = space.automata[actor].states[parts[actor]].address
             after = list(parts)
-            for bit, way in space.steps(actor, parts[actor], bag & flight.to.get(address, 0), left):
+            for bit, transition in space.steps(actor, parts[actor], bag & flight.to.get(address, 0), left):
                 self.steps += 1
-                _, _, after[actor], sent, seen, then_left = way
+                _, _, after[actor], sent, seen, then_left = transition
                 after[-1] = space.observed(parts[-1], seen) if seen else parts[-1]
                 then_bag = flight.with_sent(bag ^ bit, sent) if sent else bag ^ bit
                 if self._admit(tuple(after), (then_bag, then_left, ANYBODY if sent or seen or not reduces else actor)):
                     self._parents.append(state)
-                    self._ways.append(way)
+                    self._transitions.append(transition)
                     if after[-1] == REFUTED:
                         self.is_refuted = True
                         return
 
-    def _admit(self, parts: Parts, means: Means) -> bool:
-        """Let a state wait for its turn, if it is new; answers whether it is."""
-        if not self._known[parts].admit(means):
+    def _admit(self, parts: Parts, resources: Means) -> bool:
+        """Enqueue a state if it is new, and return whether it is."""
+        if not self._known[parts].admit(resources):
             return False
-        self._waiting.append((parts, means))
+        self._waiting.append((parts, resources))
         return True
 
 
 def search(
-    plan: Plan, system: System, bounds: ScheduleBounds, judges: Mapping[str, Judge], options: SearchOptions
+    plan: Plan, system: System, bounds: ScheduleBounds, checkers: Mapping[str, Judge], options: SearchOptions
 ) -> ScheduleSearch:
-    """Go through all schedules of a plan's nodes and operations, with the judges of these claims looking on.
+    """Explore all schedules of a plan's nodes and operations, checking the given claims.
 
     Raises:
-        UsageError: there is no such variant or mutant, or the system misuses the world.
-        NondeterministicRun: a handler reached out of the world, or did two things in one state.
+        UsageError: The variant or a mutant does not exist, or the system misuses the node API.
+        NondeterministicRun: A handler triggered a determinism guard, or behaved differently in the same state.
     """
     variant = system.variant(plan.variant, plan.mutants)
-    observers = {claim: observers_of(judge, plan) for claim, judge in judges.items()}
+    observers = {claim: observers_of(checker, plan) for claim, checker in checkers.items()}
     deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
-    while True:  # once more at most for each table of a monitor
+    while True:  # restarts at most once for each dictionary of a monitor
         with suppress(StartOver), collector_paused(), fenced(plan, (variant.nodes, variant.client)):
             found = ScheduleSearch(StateSpace(plan, variant, bounds, observers), options)
             try:

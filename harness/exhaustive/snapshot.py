@@ -1,7 +1,7 @@
-"""All that an object holds, as a value that can be hashed: objects with equal snapshots behave alike from now on.
+"""Hashable snapshots of an object's complete state. Objects with equal snapshots behave the same from then on.
 
-It errs on one side only. The order of a dictionary counts, and so does whether two fields share one list, and where a coroutine
-waits. What cannot be looked into gives no snapshot at all.
+The comparison is conservative. It includes dictionary order, aliasing between fields, and the position of a suspended
+coroutine. An object that cannot be inspected has no snapshot.
 """
 
 from __future__ import annotations
@@ -23,15 +23,15 @@ PLAIN: Final = frozenset({types.NoneType, int, str, bytes, range, object, types.
 CONSTANT: Final = (type, types.ModuleType, logging.Logger)
 
 BUILT_IN: Final = 1 << 8
-"""`Py_TPFLAGS_IMMUTABLETYPE`: no class statement has made this type, so its attributes need not be all that it holds."""
+"""`Py_TPFLAGS_IMMUTABLETYPE`: the type was not made by a class statement, so it may hold state outside its attributes."""
 
 
 def snapshot(value: Any, *, without: Iterable[Any] = ()) -> Hashable | None:
-    """The snapshot, or None where there can be none.
+    """Return a snapshot of `value`, or None if it cannot be inspected.
 
     Args:
-        value: of what.
-        without: objects that hold no state, and are not looked into.
+        value: The object.
+        without: Objects that hold no state and are not inspected.
     """
     try:
         return (_Walk(without).of(value),)
@@ -40,7 +40,7 @@ def snapshot(value: Any, *, without: Iterable[Any] = ()) -> Hashable | None:
 
 
 class _Walk:
-    """One way through an object; what can change is numbered when it is met first."""
+    """One traversal of an object graph. Mutable objects are numbered on first visit."""
 
     def __init__(self, without: Iterable[Any]) -> None:
         self._met = {id(each): (number, each) for number, each in enumerate(without)}
@@ -65,7 +65,7 @@ class _Walk:
             return kind, self._unordered(value)
         if isinstance(value, (Enum, *CONSTANT)):
             return kind, value
-        self._met[id(value)] = len(self._met), value  # kept alive, so that nothing else gets its address
+        self._met[id(value)] = len(self._met), value  # holds a reference, so that the id is not reused
         return kind, self._inside(value, kind)
 
     def _inside(self, value: Any, kind: Any) -> Any:
@@ -94,11 +94,11 @@ class _Walk:
         met = len(self._met)
         found = frozenset(map(self.of, elements))
         if len(self._met) > met:
-            raise TypeError("objects in a set have no order in which they could be numbered")
+            raise TypeError("mutable objects in a set cannot be numbered in a stable order")
         return found
 
     def _suspended(self, task: Any, frame: types.FrameType | None) -> Any:
-        """Where it waits, and its variables; the collector alone knows its stack, with the iterators of its loops."""
+        """Return a coroutine's position and variables. Only the GC exposes its stack, which holds loop iterators."""
         if frame is None:
             return None
         variables = frame.f_locals
@@ -106,11 +106,11 @@ class _Walk:
         return frame.f_code, frame.f_lasti, self.of(tuple(sorted(variables.items()))), self.of(held)
 
     def _reduced(self, value: Any) -> Any:
-        """What pickle would keep of a deque, an iterator, and other types that are not written in Python."""
+        """Return the pickle state of a deque, an iterator or another type implemented in C."""
         try:
-            told = value.__reduce_ex__(4)
-        except Exception as error:  # each type refuses in its own way
+            reduced = value.__reduce_ex__(4)
+        except Exception as error:  # each type raises its own exception
             raise TypeError("it cannot be pickled") from error
-        if isinstance(told, str):
-            return told
-        return self.of((*told[:3], *(tuple(items or ()) for items in told[3:5])))
+        if isinstance(reduced, str):
+            return reduced
+        return self.of((*reduced[:3], *(tuple(items or ()) for items in reduced[3:5])))

@@ -1,6 +1,6 @@
-"""The states of all actors, messages and observers together, and the steps between them; all of it in small numbers.
+"""The combined state space of actors, messages and observers, with all states interned as integers.
 
-The code of an actor runs once for each of its own states and each input, however many states of the whole have that part.
+An actor's code runs once per local state and input, however many global states contain that local state.
 """
 
 from __future__ import annotations
@@ -27,24 +27,24 @@ from .schedule import Envelope, Move, ScheduleBounds
 from .snapshot import snapshot
 
 SPENT: Final = ("crashes", "timers", "duplicates", "messages")
-"""The bounds that steps use up."""
+"""The bounds that steps consume."""
 
 Amounts: TypeAlias = tuple[int, ...]
-"""So much of each of them."""
+"""One amount for each consumable bound."""
 
 REFUTED: Final = -1
-"""In the place of the state of all observers."""
+"""The observer state that means a claim is refuted."""
 
 
 class Transition(NamedTuple):
-    """A step in one state of its actor.
+    """A step from one state of its actor.
 
     Attributes:
-        move, reaction: what is done, and what others can tell of it.
-        target: the state of the actor afterwards.
-        sent: the messages, by number.
-        seen: what observers heed of it, by number; 0: nothing.
-        left: what is left of the bounds afterwards.
+        move, reaction: The step and its visible effects.
+        target: The actor's next state.
+        sent: The numbers of the messages sent.
+        seen: The number of the relevant observations, or 0 if there are none.
+        left: The remaining bounds after the step.
     """
 
     move: Move
@@ -56,7 +56,7 @@ class Transition(NamedTuple):
 
 
 def bits_of(bits: int) -> Iterator[int]:
-    """Each bit that is set, the lowest first."""
+    """Yield each set bit, lowest first."""
     while bits:
         bit = bits & -bits
         bits ^= bit
@@ -64,13 +64,13 @@ def bits_of(bits: int) -> Iterator[int]:
 
 
 class Flight:
-    """Bags of messages as bits of an integer: one for the first copy of a message, one for the second, and so on.
+    """Encodes multisets of messages as integers, with one bit for each copy of a message.
 
     Attributes:
-        envelopes: all messages, by number.
-        message_of: the number of the message that a bit is a copy of.
-        next_copy: the bit of the copy after it.
-        to: all bits of messages to an address.
+        envelopes: All messages, by number.
+        message_of: The message number for each bit.
+        next_copy: The bit of the next copy, for each bit.
+        to: The bits of all messages to each address.
     """
 
     def __init__(self) -> None:
@@ -81,11 +81,10 @@ class Flight:
         self._first_copy: dict[int, int] = {}
 
     def numbers(self, envelopes: Iterable[Envelope]) -> tuple[int, ...]:
-        """The number of each."""
         return tuple(self.envelopes.number(snapshot(each), each) for each in envelopes)
 
     def with_sent(self, bag: int, messages: Iterable[int]) -> int:
-        """The bag with one more of each."""
+        """Return `bag` with one more copy of each message."""
         for message in messages:
             bit = self._first_copy.get(message) or self._first_copy.setdefault(message, self._bit(message))
             while bag & bit:
@@ -101,19 +100,19 @@ class Flight:
 
 
 class StateSpace:
-    """What can happen under a plan, as far as somebody has asked.
+    """The state space of a plan, computed on demand.
 
     Attributes:
-        automata: of nodes, then of clients.
-        started: what all of them did before the first step.
-        flight: the messages.
-        steps: given an actor, its state, the bag of messages to it and what is left of the bounds: all its steps, each with the
-            bit of the message that it uses up.
-        observed: given the state of all observers and what they see: their next state, or REFUTED.
-        watched: the states of all observers, by number; None for one that has given up.
-        doubts: why an observer gave up, by claim.
-        reached: the bounds that have kept some step from being taken.
-        findings: exceptions in handlers.
+        automata: The automata of the nodes, then of the clients.
+        started: The combined effects of starting all actors.
+        flight: The message encoding.
+        steps: Given an actor, its state, its inbox and the remaining bounds, returns its transitions, each with the bit
+            of the message that it consumes.
+        observed: Given the observer state and an observation number, returns the next state or REFUTED.
+        watched: The combined observer states, by number. An observer that gave up has the state None.
+        doubts: The reason why an observer gave up, by claim.
+        reached: The bounds that have blocked a step.
+        findings: The exceptions in handlers.
     """
 
     def __init__(
@@ -141,31 +140,31 @@ class StateSpace:
         found = []
         for bit in bits_of(inbox):
             if not inbox & self.flight.next_copy.get(bit, 0):
-                ways = self._inputs(actor, state, self.flight.message_of[bit], left)
-                found += [(0 if way.move.stays else bit, way) for way in ways]
-        found += [(0, way) for way in self._inputs(actor, state, None, left)]
-        return sorted(found, key=lambda each: each[1].move.crash_in_sync)  # of two failures, the plainer is told
+                transitions = self._inputs(actor, state, self.flight.message_of[bit], left)
+                found += [(0 if transition.move.stays else bit, transition) for transition in transitions]
+        found += [(0, transition) for transition in self._inputs(actor, state, None, left)]
+        return sorted(found, key=lambda each: each[1].move.crash_in_sync)  # prefer the simpler of two failures
 
     def _with_input(self, actor: int, state: int, message: int | None, left: Amounts) -> list[Transition]:
-        """All ways to take a message, or to do without one."""
+        """Return the transitions that deliver `message`, or the local transitions if it is None."""
         moves = self.automata[actor].states[state].moves
         if message is not None:
             delivery = self.flight.envelopes[message].delivery()
             moves = (delivery, replace(delivery, stays=True))
-        return [way for move in moves for way in self._ways(actor, state, move, message, left)]
+        return [transition for move in moves for transition in self._variants(actor, state, move, message, left)]
 
-    def _ways(self, actor: int, state: int, move: Move, message: int | None, left: Amounts) -> Iterator[Transition]:
-        """The step as a whole, and with a crash in each of its syncs, as far as the bounds allow."""
+    def _variants(self, actor: int, state: int, move: Move, message: int | None, left: Amounts) -> Iterator[Transition]:
+        """Yield the complete step, and the step with a crash in each of its syncs, within the bounds."""
         if self._paid(left, move, 0) is None:
             return
-        way = self._taken(actor, state, move, message)
-        if self._is_beyond_terms(way.reaction):
+        transition = self._taken(actor, state, move, message)
+        if self._is_beyond_terms(transition.reaction):
             self.reached.add("terms")
-        elif (after := self._paid(left, move, len(way.sent))) is not None:
-            self.findings.update(way.reaction.findings)
-            yield way._replace(left=after)
-        for sync in range(0 if move.crash_in_sync else way.reaction.syncs):
-            yield from self._ways(actor, state, replace(move, crash_in_sync=sync + 1), message, left)
+        elif (after := self._paid(left, move, len(transition.sent))) is not None:
+            self.findings.update(transition.reaction.findings)
+            yield transition._replace(left=after)
+        for sync in range(0 if move.crash_in_sync else transition.reaction.syncs):
+            yield from self._variants(actor, state, replace(move, crash_in_sync=sync + 1), message, left)
 
     def _take(self, actor: int, state: int, move: Move, message: int | None) -> Transition:
         delivered: Message | None = None if message is None else self.flight.envelopes[message].message
@@ -187,7 +186,7 @@ class StateSpace:
     # --- observers
 
     def sight(self, seen: Sequence[Observation]) -> int:
-        """The number for what each observer heeds of this."""
+        """Return the number that identifies each observer's relevant part of `seen`."""
         heeded = (tuple(filter(observer.heeds, seen)) for _, observer in self._observers)
         parts = tuple(self._parts.number(snapshot(part), part) for part in heeded)
         return self._sights.number(parts, parts)
@@ -205,7 +204,7 @@ class StateSpace:
             after = observer.after(state, self._parts[part])
         except (StartOver, MemoryError):
             raise
-        except Exception as error:  # noqa: BLE001  # it may rely on what only timed runs have
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # the checker may require a timed run
             after = Halt(failure_of_checker(error))
         if not isinstance(after, Halt):
             return after

@@ -1,1 +1,1 @@
-"""Maelstrom's workloads, clients and services, for programs in the simulator; and our own nodes as such programs."""
+"""Maelstrom's workloads, clients and services for programs in the simulator, and Python nodes as Maelstrom programs."""

@@ -1,4 +1,4 @@
-"""The clients of Maelstrom's workloads. None repeats a request; an error ends an operation as its code says."""
+"""The clients of Maelstrom's workloads. They never retry. An error code determines whether a failure is definite."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ..programs.protocol import Body, body_of, quoted
 from .services import Fields
 
 Exchange: TypeAlias = Generator[Fields, Fields, Any]
-"""One operation: yields requests, is sent their replies, and returns its result."""
+"""One operation as a generator: it yields requests, receives their replies, and returns the result."""
 
 
 class ErrorReply(Exception):
-    """A node has answered with an error."""
+    """A node replied with an error."""
 
     def __init__(self, reply: Fields) -> None:
         self.code: int = _field(reply, "code", int)
@@ -26,7 +26,7 @@ class ErrorReply(Exception):
 
 
 def _field(reply: Fields, name: str, kind: Any = Any) -> Any:
-    """Raises: ValueError: the reply has no such field, or one of another type."""
+    """Return a field of the reply, or raise ValueError if it is missing or has the wrong type."""
     if name not in reply:
         raise ValueError(f"`{name}` is missing")
     try:
@@ -36,7 +36,7 @@ def _field(reply: Fields, name: str, kind: Any = Any) -> Any:
 
 
 class RpcClient(ABC):
-    """Sends the requests of an operation to its node, one after another."""
+    """Sends the requests of an operation to its node, one at a time."""
 
     def __init__(self, context: Context) -> None:
         self._node, self._msg_id, self._asked = context.peers[0], 0, ""
@@ -44,10 +44,9 @@ class RpcClient(ABC):
 
     @abstractmethod
     def perform(self, action: str, key: Any, argument: Any, /) -> Exchange:
-        """The requests of one operation; an error is raised where its request was yielded."""
+        """Yield the requests of one operation. An error reply is raised at the `yield` of its request."""
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox, /) -> None:
-        """Send the first request."""
         self._node = invocation.node or self._node
         self._exchange = self.perform(invocation.action, invocation.key, invocation.argument)
         self._ask(next(self._exchange), out)
@@ -57,7 +56,7 @@ class RpcClient(ABC):
         out.send(self._node, body_of({**request, "msg_id": self._msg_id}))
 
     def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
-        """Go on with the reply to the open request, whoever sends it."""
+        """Continue with the reply to the pending request, from any sender."""
         assert isinstance(message, Body)
         reply = message.fields
         if self._exchange is None or reply.get("in_reply_to") in range(self._msg_id):
@@ -85,16 +84,17 @@ class RpcClient(ABC):
             raise ValueError(f"`type` must be {self._asked}_ok or error")
         return exchange.send(reply)
 
-    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # a client has it
-        """It sets none."""
+    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # noqa: B027  # required by the client protocol
+        """Do nothing: these clients set no timers."""
 
 
 class PlainClient(RpcClient):
-    """One request for each operation.
+    """A client that sends one request per operation.
 
     Attributes:
-        arguments: by action, the field that holds its argument.
-        results: by action, the field that holds its result, and its type. A list is a set, and is recorded in order.
+        arguments: For each action, the request field that holds its argument.
+        results: For each action, the reply field that holds its result, and its type. A list is treated as a set and
+            sorted.
     """
 
     def __init__(self, arguments: dict[str, str], results: dict[str, tuple[str, Any]], context: Context) -> None:
@@ -102,7 +102,6 @@ class PlainClient(RpcClient):
         self.arguments, self.results = arguments, results
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
-        """As the tables say."""
         reply = yield {"type": action} | ({self.arguments[action]: argument} if action in self.arguments else {})
         if action not in self.results:
             return None
@@ -116,10 +115,9 @@ def _rank(element: Any) -> tuple[str, int]:
 
 
 class LinKvClient(RpcClient):
-    """A read of a key that does not exist has read null: so a store that forgets a key is found out."""
+    """The lin-kv client. A missing key is recorded as a read of null, which exposes stores that lose keys."""
 
     def perform(self, action: str, key: Any, argument: Any, /) -> Exchange:
-        """Read, write, or compare and set."""
         if action == "cas":
             yield {"type": action, "key": key, "from": argument[0], "to": argument[1]}
             return True
@@ -135,10 +133,9 @@ class LinKvClient(RpcClient):
 
 
 class TxnClient(RpcClient):
-    """The reply repeats the steps of the request, with what was read."""
+    """The transaction client. A reply must repeat the steps of the request, with the values read."""
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
-        """One transaction."""
         steps = _field((yield {"type": action, "txn": argument}), "txn", list[tuple[str, Any, Any]])
         if not same(freeze([(do, key, None if do == "r" else value) for do, key, value in steps]), argument):
             raise ValueError(f"`txn` must have the steps of {to_json(argument)}")
@@ -146,7 +143,7 @@ class TxnClient(RpcClient):
 
 
 class KafkaClient(RpcClient):
-    """Sends, and consumes the logs that are assigned to it: from their committed offsets on, committing what it polls."""
+    """The kafka client. It sends, and polls its assigned logs from their committed offsets, committing what it polls."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -154,12 +151,12 @@ class KafkaClient(RpcClient):
         self._uncommitted: dict[str, int] = {}
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
-        """`send`, `poll`, `assign`; or `subscribe`, which is to assign and begin at 0."""
+        """Perform `send`, `poll`, `assign`, or `subscribe`, which assigns logs starting at offset 0."""
         if action == "send":
             ((_, log, value),) = argument
             offset = _field((yield {"type": action, "key": log, "msg": value}), "offset", int)
             return [["send", log, [offset, value]]]
-        if self._uncommitted:  # only now that the history has it: else a timeout here would look like a lost write
+        if self._uncommitted:  # commit only after the poll is recorded, or a timeout here would look like a lost write
             offsets, self._uncommitted = self._uncommitted, {}
             yield {"type": "commit_offsets", "offsets": offsets}
         if action == "poll":

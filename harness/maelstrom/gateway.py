@@ -1,6 +1,7 @@
-"""A Python node among Maelstrom's clients: each of their requests is performed by a client of the node's own system.
+"""Adapts a Python node to Maelstrom's clients: a client of the node's own system performs each request.
 
-Those clients live beside the node, at addresses such as `n1/83d0`, and find the leader as they do in the simulator.
+These clients run in the node's process, at addresses such as `n1/83d0`, and find the leader as they do in the
+simulator.
 """
 
 from __future__ import annotations
@@ -19,17 +20,17 @@ from .services import Fields, refusal
 from .wire import from_wire, to_wire
 
 ACTIONS: Final = {"read": "get", "write": "put"}
-"""What the requests of lin-kv are called in our stores; any other type is the action itself."""
+"""The actions that correspond to lin-kv's request types. Any other type is used as the action."""
 
 GIVE_UP: Final = "gateway: give up"
 
 
 class Resident:
-    """The node or a client, and its outbox (see `impl.node.ClientOutbox`).
+    """The node or a local client, with its outbox (see `impl.node.ClientOutbox`).
 
     Attributes:
-        timers: when each runs out.
-        serving: who has asked a client for what.
+        timers: The expiry time of each timer.
+        serving: For a client, the sender and body of the request that it is performing.
     """
 
     def __init__(self, gateway: Gateway, address: str, code: Any, disk: NodeFile) -> None:
@@ -38,34 +39,28 @@ class Resident:
         self.serving: tuple[NodeId, Fields] | None = None
 
     def send(self, to: NodeId, message: Message, /) -> None:
-        """Send a message."""
         self._gateway.carry(self.address, to, message)
 
     def set_timer(self, name: str, delay_ns: int, /) -> None:
-        """Call `on_timer(name)` after this long."""
         self.timers[name] = self._gateway.context.clock.monotonic_ns() + delay_ns
 
     def cancel_timer(self, name: str, /) -> None:
-        """Forget that timer."""
         self.timers.pop(name, None)
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        """Write to the disk."""
         self._disk.pending.append((key, value))
 
     def erase(self, key: Key, /) -> None:
-        """Remove from the disk."""
         self._disk.pending.append((key,))
 
     def sync(self) -> None:
-        """Make all writes so far durable."""
         self._disk.sync()
 
     def note(self, kind: str, /, *facts: Value) -> None:
-        """Nothing: a process has no trace."""
+        """Do nothing: a standalone process has no trace."""
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
-        """Answer whoever has asked."""
+        """Reply to the request that is being served."""
         if self.serving is not None:
             (asker, request), self.serving = self.serving, None
             self.cancel_timer(GIVE_UP)
@@ -87,13 +82,13 @@ def _reply(action: str, outcome: Outcome, result: Value) -> Fields:
 
 
 class Gateway:
-    """All who live in one process.
+    """The node and its local clients in one process.
 
     Args:
-        variant: makes them.
-        context, disk: of the node.
-        emit: prints a message to somebody.
-        timeout_ns: after this a request is answered with a timeout, and its client is given up.
+        variant: Creates the node and the clients.
+        context, disk: The node's context and disk.
+        emit: Prints a message to a destination.
+        timeout_ns: The time after which a request gets a timeout reply and its client is abandoned.
     """
 
     def __init__(
@@ -111,7 +106,7 @@ class Gateway:
         self._node.code.on_start(self._node)
 
     def carry(self, sender: NodeId, to: NodeId, message: Message) -> None:
-        """Send a message to somebody in this process, or in another."""
+        """Send a message within this process or to another node."""
         node = to.partition("/")[0]
         if node == self.context.id:
             self._local.append((sender, to, message))
@@ -119,7 +114,7 @@ class Gateway:
             self.emit(node, {"type": message.__struct_config__.tag, "upheld": to_wire((sender, to, message))})
 
     def receive(self, sender: NodeId, body: Fields) -> None:
-        """Take in a message of another node, or a request."""
+        """Handle a message from another node, or a client request."""
         action: str = body["type"]
         if "upheld" in body:
             self._local.append(from_wire(body["upheld"]))
@@ -135,12 +130,12 @@ class Gateway:
         for resident in self.residents.values():
             if resident is not self._node and resident.serving is None:
                 return resident
-        address = f"{self.context.id}/{self.context.dice.below(1 << 48):x}"  # none that an earlier life had
+        address = f"{self.context.id}/{self.context.dice.below(1 << 48):x}"  # differs from the addresses of earlier incarnations
         code = self._variant.client(replace(self.context, id=address))
         return self.residents.setdefault(address, Resident(self, address, code, NodeFile(None)))
 
     def work(self) -> int | None:
-        """Handle all messages, and the timers that have run out; answers in how many nanoseconds the next one does."""
+        """Handle all local messages and expired timers. Return the nanoseconds until the next timer, if any."""
         now = self.context.clock.monotonic_ns()
         while True:
             while self._local:

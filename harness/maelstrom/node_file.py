@@ -1,4 +1,4 @@
-"""The disk of a Python node that runs as a process: a file with a line for each sync."""
+"""The disk of a Python node that runs as a process: a file with one line per sync."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from .wire import from_wire, to_wire
 
 
 class NodeFile:
-    """What was synced outlives the process; without a path nothing does.
+    """A disk whose synced writes survive the process. Without a path, nothing is persisted.
 
     Attributes:
-        stored: what it held at the start.
-        pending: since the last sync, a key and its value for each write, and a key alone for what was erased.
+        stored: The contents at startup.
+        pending: The unsynced changes: `(key, value)` for a write, and `(key,)` for an erase.
 
     Raises:
-        UsageError: the file is no such disk.
+        UsageError: The file is not a valid disk.
     """
 
     def __init__(self, path: Path | None) -> None:
@@ -39,11 +39,10 @@ class NodeFile:
                     else:
                         self.stored.pop(key, None)
             except (ValueError, TypeError) as error:
-                raise UsageError(f"{path} is no disk of this node: {error}. Name another --disk") from error
+                raise UsageError(f"{path} is not a disk of this node: {error}. Use another --disk") from error
             file.truncate(file.tell() - len(torn))
 
     def sync(self) -> None:
-        """Write what is pending."""
         if self._path is not None and self.pending:
             with self._path.open("a", encoding="utf-8") as file:
                 file.write(json.dumps(to_wire(self.pending)) + "\n")

@@ -1,4 +1,4 @@
-"""What the clients of each workload ask for, without end. No value is written twice."""
+"""Infinite operation generators for each Maelstrom workload. No value is written twice."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ..randomness import SeededRng
 
 @dataclass(frozen=True, kw_only=True)
 class KeyLimits:
-    """How many keys are in use at a time, after how many writes one is replaced, and how many steps a transaction has."""
+    """The number of active keys, the writes after which a key is replaced, and the maximum steps per transaction."""
 
     count: int = 3
     writes_max: int = 16
@@ -22,7 +22,7 @@ class KeyLimits:
 
 
 class KeyPool:
-    """The keys that are in use."""
+    """The active keys."""
 
     def __init__(self, limits: KeyLimits, draw: SeededRng) -> None:
         self.limits, self.draw = limits, draw
@@ -30,11 +30,11 @@ class KeyPool:
         self._written: Counter[int] = Counter()
 
     def read(self) -> int:
-        """A key."""
+        """Return a random active key."""
         return self.draw.choice(self.keys)
 
     def write(self) -> tuple[int, int]:
-        """A key, and its next value: 1, 2, ..."""
+        """Return a random active key and its next value: 1, 2, ..."""
         key = self.read()
         self._written[key] += 1
         if self._written[key] >= self.limits.writes_max:
@@ -43,30 +43,28 @@ class KeyPool:
 
 
 def echoes(_: KeyPool) -> Iterator[Invocation]:
-    """Another text each time."""
     return (Invocation("echo", argument=f"echo {number}") for number in count())
 
 
 def generates(_: KeyPool) -> Iterator[Invocation]:
-    """Always the same."""
     return (Invocation("generate") for _ in count())
 
 
 def elements(add: str, pool: KeyPool) -> Iterator[Invocation]:
-    """New elements, and as many reads."""
+    """Yield additions of new elements and reads, equally often."""
     fresh = count()
     while True:
         yield Invocation(add, argument=next(fresh)) if pool.draw.happens(1, 2) else Invocation("read")
 
 
 def deltas(least: int, pool: KeyPool) -> Iterator[Invocation]:
-    """Small additions, and as many reads."""
+    """Yield small additions and reads, equally often."""
     while True:
         yield Invocation("add", argument=pool.draw.between(least, 4)) if pool.draw.happens(1, 2) else Invocation("read")
 
 
 def registers(pool: KeyPool) -> Iterator[Invocation]:
-    """Half are reads. A compare-and-set mostly expects what the key holds if all before it went well."""
+    """Yield reads (half), writes and compare-and-sets. Most of the latter expect the key's likely current value."""
     likely: dict[int, int] = {}
     while True:
         if pool.draw.happens(1, 2):
@@ -82,7 +80,7 @@ def registers(pool: KeyPool) -> Iterator[Invocation]:
 
 
 def transactions(write: str, pool: KeyPool) -> Iterator[Invocation]:
-    """Half of all steps read."""
+    """Yield transactions in which half of the steps are reads."""
     while True:
         steps = range(pool.draw.between(1, pool.limits.steps_max))
         yield Invocation(
@@ -94,7 +92,7 @@ def transactions(write: str, pool: KeyPool) -> Iterator[Invocation]:
 
 
 def logs(pool: KeyPool) -> Iterator[Invocation]:
-    """Sends and polls, and now and then other logs to consume."""
+    """Yield sends, polls and occasional reassignments."""
     while True:
         match pool.draw.weighted({"send": 3, "poll": 3, "assign": 1}):
             case "send":
@@ -108,13 +106,13 @@ def logs(pool: KeyPool) -> Iterator[Invocation]:
 
 
 def final_read(_: Sequence[Invocation]) -> list[Invocation]:
-    """What each node is asked in the end."""
+    """Return the final read for each node."""
     return [Invocation("read")]
 
 
-def final_polls(asked: Sequence[Invocation]) -> list[Invocation]:
-    """All logs from their beginning, with enough polls for a node that gives one message at a time."""
-    sends: list[Any] = [each.argument for each in asked if each.action == "send"]
+def final_polls(invocations: Sequence[Invocation]) -> list[Invocation]:
+    """Return operations that read all logs from the start, with enough polls even at one message per poll."""
+    sends: list[Any] = [each.argument for each in invocations if each.action == "send"]
     lengths = Counter(log for ((_, log, _),) in sends)
     polls = [Invocation("poll", argument=(("poll",),))] * max(lengths.values(), default=0)
     return [Invocation("subscribe", argument=tuple(lengths)), *polls]

@@ -1,4 +1,4 @@
-"""The plan that Maelstrom's options and a seed stand for."""
+"""Generates a plan from Maelstrom's options and a seed."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from .workloads import workload_named
 
 SYSTEM: Final = "maelstrom"
 NEMESES: Final = {"partition": "partition", "kill": "crash", "pause": "pause", "wipe": "wipe"}
-"""The kind of fault that each of them does."""
+"""The kind of fault for each `--nemesis` name."""
 
 NEAR: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
-"""A link without latency. It takes some time, as a pipe does, or no two operations would ever overlap."""
+"""A link with no configured latency. It still has a small delay, like a pipe; otherwise operations would never overlap."""
 
 
 class Terms(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The settings of a plan: which neighbours nodes are told of, and what the run is judged by."""
+    """The `settings` of a Maelstrom plan: the broadcast topology, and the properties to check."""
 
     topology: str = "grid"
     availability: float = 0.0
@@ -38,27 +38,25 @@ class Terms(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def terms_of(plan: Plan) -> Terms:
-    """Its settings.
+    """Return the plan's settings.
 
     Raises:
-        UsageError: they make no sense.
+        UsageError: The settings are invalid.
     """
     try:
         terms = msgspec.convert(plan.settings, Terms)
     except msgspec.ValidationError as error:
-        raise UsageError(f"the settings of the plan: {error}") from error
+        raise UsageError(f"invalid plan settings: {error}") from error
     if terms.topology not in TOPOLOGIES:
         raise no_such("topology", terms.topology, TOPOLOGIES)
     if terms.consistency and not workload_named(plan.workload).has_models:
-        raise UsageError(
-            f"{plan.workload} has a checker of its own; --consistency-models is for lin-kv and transactions"
-        )
+        raise UsageError(f"{plan.workload} has its own checker; --consistency-models is for lin-kv and transactions")
     return terms
 
 
 @dataclass(frozen=True, kw_only=True)
 class Setup:
-    """What the options of `upheld maelstrom` say; no `clients` means one for each node."""
+    """The options of `upheld maelstrom`. If `clients` is 0, there is one per node."""
 
     workload: str
     program: Program
@@ -76,22 +74,19 @@ class Setup:
     terms: Terms = field(default_factory=Terms)
 
     def plan(self, seed: int) -> Plan:
-        """Operations and faults until the time limit; where the workload has final reads, a rest, and those.
+        """Return the plan for `seed`: operations and faults until the time limit, then any recovery and final reads.
 
         Raises:
-            UsageError: the options make no sense.
+            UsageError: The options are invalid.
         """
         workload = workload_named(self.workload)
         if self.rate * self.limit_ns / SECOND > self.program.events_max:
-            raise UsageError(
-                "so many operations do not fit into a run; lower --rate or --time-limit, or raise --events-max"
-            )
+            raise UsageError("too many operations for one run; lower --rate or --time-limit, or raise --events-max")
         plan = Plan(system=SYSTEM, workload=self.workload, seed=seed, nodes=self.nodes, program=self.program)
         nodes, clients = plan.node_ids, self.clients or self.nodes
         timeout_ns = workload.timeout_ns
-        if {"kill", "wipe"} & {
-            *self.nemeses
-        }:  # or clients would still wait for the old process while the new one lives
+        if {"kill", "wipe"} & {*self.nemeses}:
+            # Otherwise clients would still be waiting for the old process while the new one runs.
             timeout_ns = min(timeout_ns, self._half_ns)
         timeout_ns = self.timeout_ns or max(timeout_ns, 10 * self.latency_ns)
         draw = SeededRng(stream(seed, "operations"))
@@ -113,7 +108,7 @@ class Setup:
 
     @property
     def _half_ns(self) -> int:
-        """Half of the interval: the least that a fault lasts, and the calm before it."""
+        """Half the nemesis interval: the minimum duration of a fault and of the calm period before it."""
         return max(1, min(self.interval_ns, self.limit_ns // 3) // 2)
 
     def _times(self, draw: SeededRng) -> Iterator[int]:
@@ -125,14 +120,14 @@ class Setup:
             yield at_ns
 
     def _faults(self, nemesis: str, nodes: Sequence[str], draw: SeededRng) -> Iterator[Fault]:
-        """Calm and a fault in turn, each for about the interval; however short the run is, it has one."""
+        """Alternate calm periods and faults of about one interval each. Even a short run gets one fault."""
         if nemesis not in NEMESES:
             raise no_such("nemesis", nemesis, NEMESES)
         half_ns, at_ns = self._half_ns, 0
         while (at_ns := at_ns + draw.between(half_ns, 3 * half_ns)) < self.limit_ns:
             lasts_ns, some = draw.between(half_ns, 3 * half_ns), draw.shuffled(nodes)
             fault = Fault(fault=NEMESES[nemesis], at_ns=at_ns, undo_after_ns=lasts_ns)
-            if nemesis == "partition":  # a program does not tell who leads
+            if nemesis == "partition":  # a program does not report its leader
                 shapes = [shape for shape in SHAPES if shape.least <= len(nodes) and "leader" not in shape.name]
                 cut = draw.weighted({shape: shape.weight for shape in shapes}).cuts(draw, some)
                 yield replace(fault, sides=cut.sides, cut=cut.links)
@@ -141,7 +136,7 @@ class Setup:
             at_ns += lasts_ns
 
     def _links(self, nodes: Sequence[str]) -> dict[str, Link]:
-        """Latency lies between nodes and services; clients have none."""
+        """Return the links. Latency applies between nodes and services, not to clients."""
         mean_ns = self.latency_ns
         delays = {
             "constant": Delay("constant", mean_ns, mean_ns),
@@ -157,5 +152,5 @@ class Setup:
 
 
 def _planned(client: int, at_ns: int, asked: Invocation, nodes: Sequence[str]) -> PlannedOperation:
-    """Each client stays with one node."""
+    """Return the planned operation. Each client always uses the same node."""
     return PlannedOperation(client, at_ns, asked.action, asked.key, asked.argument, nodes[client % len(nodes)])

@@ -1,4 +1,4 @@
-"""One run of a program under a workload: how it is made, judged and kept."""
+"""Runs, checks and saves one run of a Maelstrom program."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ LAST_LINES: Final = 6
 
 @dataclass(frozen=True)
 class ProgramRun:
-    """A run, its verdict, what each node wrote to its standard error, and how many processes it took."""
+    """A run, its verdict, each node's standard error, and the number of processes started."""
 
     run: Run
     verdict: Verdict
@@ -40,18 +40,17 @@ class ProgramRun:
 
     @property
     def program(self) -> Program:
-        """What was run."""
         assert self.run.plan.program is not None
         return self.run.plan.program
 
     @property
     def anomaly(self) -> str:
-        """Its kind; "" where there is none."""
+        """The kind of anomaly, or "" if the run is not refuted."""
         return self.verdict.anomaly.kind if isinstance(self.verdict, Refuted) else ""
 
     @property
     def last_words(self) -> list[str]:
-        """The end of the log of a node that has ended by itself, or has not started."""
+        """The last log lines of a node that exited or failed to start."""
         if not isinstance(self.verdict, Refuted) or self.anomaly not in {"node-exited", "not-started"}:
             return []
         log = self.logs[self.verdict.anomaly.facts[0].node]
@@ -65,11 +64,11 @@ def run_program(
     takes_offer: bool = False,
     history: HistoryBuilder | None = None,
 ) -> ProgramRun:
-    """Run a plan, up to the first misbehaviour, and judge it; the options are those of `run_plan` and `Programs`.
+    """Run a plan up to the first protocol violation and check it. The options are passed to `run_plan` and the host.
 
     Raises:
-        Ungoverned: the time of the program cannot pass as the plan says.
-        UsageError: the plan makes no sense.
+        UncontrolledTime: The plan's time mode does not work for the program.
+        UsageError: The plan is invalid.
     """
     workload, terms = workload_named(plan.workload), terms_of(plan)
 
@@ -86,7 +85,7 @@ def run_program(
     run = run_plan(plan, system, trace=trace, watch=lambda note: note.kind == "misbehaved", history=history)
     verdict: Verdict | None = misbehaviour(run.evidence)
     if verdict is None and run.findings:
-        advice = " --events-max allows more" if "cut off" in run.findings[0] else ""
+        advice = " Raise --events-max to run longer" if "cut off" in run.findings[0] else ""
         verdict = Undecided(run.findings[0] + advice, checker="protocol")
     if verdict is None:
         seen = run.evidence.history
@@ -94,21 +93,22 @@ def run_program(
     return ProgramRun(run, verdict, host.logs, host.starts)
 
 
-def keep(made: ProgramRun, store: Store, name: str) -> Path:
-    """Keep it as any other run, with the logs, and the history also as Elle reads it; answers its folder."""
-    plan, program = made.run.plan, made.program
+def keep(checked: ProgramRun, store: Store, name: str, *, world: str) -> Path:
+    """Save the run with the node logs and an EDN history for Elle, and return its folder."""
+    plan, program = checked.run.plan, checked.program
     home = os.path.relpath(program.home, store.root.resolve() / SYSTEM / name)
     expect = Expectation(
-        "" if program.time == "real" else made.run.digest, {plan.workload: made.anomaly} if made.anomaly else {}
+        "" if program.time == "real" else checked.run.digest,
+        {plan.workload: checked.anomaly} if checked.anomaly else {},
     )
-    run = dataclasses.replace(made.run, plan=replace(plan, program=replace(program, home=home), expect=expect))
-    folder = store.keep(name, run, [{"claim": plan.workload, **describe(made.verdict)}])
+    run = dataclasses.replace(checked.run, plan=replace(plan, program=replace(program, home=home), expect=expect))
+    folder = store.keep(name, run, [{"claim": plan.workload, **describe(checked.verdict)}], world=world)
     if events := [event for event in run.evidence.history if event.process != PHASES]:
         write_history(
             History.of_events(events, header=run.evidence.history.header), folder / "history.edn", format="edn"
         )
     for old in folder.glob("n*.log"):
         old.unlink()
-    for node, log in made.logs.items():
+    for node, log in checked.logs.items():
         write_atomically(folder / f"{node}.log", log)
     return folder

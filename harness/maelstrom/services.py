@@ -1,4 +1,4 @@
-"""The services that Maelstrom offers to nodes: three key-value stores, and a source of timestamps."""
+"""Maelstrom's services for nodes: three key-value stores and a timestamp oracle."""
 
 from __future__ import annotations
 
@@ -17,45 +17,44 @@ from ..system import NodeFactory
 Fields: TypeAlias = dict[str, Any]
 
 STATES_KEPT: Final = 32
-"""So far back a read of `seq-kv` may go."""
+"""The number of recent states that a `seq-kv` read may observe."""
 
 
 def refusal(code: int, text: str) -> Fields:
-    """The body of an error."""
+    """Return the body of an error reply."""
     return {"type": "error", "code": code, "text": text}
 
 
 class Answering(ABC):
-    """Answers each request at once."""
+    """The base class of services that reply to each request immediately."""
 
     knows: ClassVar[tuple[str, ...]] = ("read", "write", "cas")
 
     def __init__(self, context: Context) -> None:
         self.rng = context.rng
 
-    def on_start(self, out: Outbox, /) -> None:  # noqa: B027  # a node has it
-        """Nothing."""
+    def on_start(self, out: Outbox, /) -> None:  # noqa: B027  # noqa: B027  # required by the node protocol
+        """Do nothing."""
 
-    def on_timer(self, name: str, out: Outbox, /) -> None:  # noqa: B027  # a node has it
-        """It sets none."""
+    def on_timer(self, name: str, out: Outbox, /) -> None:  # noqa: B027  # noqa: B027  # required by the node protocol
+        """Do nothing: services set no timers."""
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
-        """Answer."""
         assert isinstance(message, Body)
         request, sender = message.fields, message.src or sender
         if request.get("type") in self.knows:
-            reply = self.answer(sender, identity(freeze(request.get("key"))), request)
+            reply = self.handle(sender, identity(freeze(request.get("key"))), request)
         else:
             reply = refusal(Error.NOT_SUPPORTED, f"this service knows {', '.join(self.knows)}")
         out.send(sender, body_of({**reply, "in_reply_to": request.get("msg_id")}))
 
     @abstractmethod
-    def answer(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:
-        """The reply to a request that it knows."""
+    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:
+        """Return the reply to a supported request."""
 
 
 def _applied(request: Fields, held: Any) -> tuple[Fields, Any]:
-    """The reply of a key that holds this value, or MISSING; and what is written, or MISSING."""
+    """Apply a request to the value `held` (or MISSING). Return the reply, and the value to write (or MISSING)."""
     action = request["type"]
     if action == "write":
         return {"type": "write_ok"}, freeze(request.get("value"))
@@ -69,9 +68,9 @@ def _applied(request: Fields, held: Any) -> tuple[Fields, Any]:
 
 
 class SeqKv(Answering):
-    """Sequentially consistent: what changes nothing may see an old state, but none older than its sender has seen."""
+    """A sequentially consistent store. A read may see an old state, but none older than its sender has already seen."""
 
-    kept: ClassVar[int] = STATES_KEPT
+    states_max: ClassVar[int] = STATES_KEPT
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -79,10 +78,10 @@ class SeqKv(Answering):
         self._versions: dict[Hashable, list[tuple[int, Any]]] = {}
         self._seen: dict[NodeId, int] = {}
 
-    def answer(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:
-        """From some state that the sender may see; from the newest, where it would write."""
+    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:
+        """Reply from a random state that the sender may see, or from the newest state if the request writes."""
         versions = self._versions.setdefault(key, [(0, MISSING)])
-        oldest = max(self._seen.get(sender, 0), self._newest - self.kept + 1)
+        oldest = max(self._seen.get(sender, 0), self._newest - self.states_max + 1)
         state = oldest + self.rng.below(self._newest - oldest + 1)
         reply, written = _applied(request, versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1])
         if written is not MISSING:
@@ -90,45 +89,43 @@ class SeqKv(Answering):
             state = self._newest = self._newest + 1
             if written is not MISSING:
                 versions.append((state, written))
-                del versions[: -self.kept]
+                del versions[: -self.states_max]
         self._seen[sender] = state
         return reply
 
 
 class LinKv(SeqKv):
-    """Linearizable: there is no state but the newest."""
+    """A linearizable store: only the newest state is visible."""
 
-    kept = 1
+    states_max = 1
 
 
 class LwwKv(Answering):
-    """Two replicas, either of which answers; now and then one learns from the other, and the last write wins."""
+    """A last-write-wins store with two replicas. A random one replies, and they occasionally synchronize."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self._writes = 0
         self._replicas: dict[Hashable, list[tuple[int, Any]]] = {}
 
-    def answer(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # all are alike to it
-        """From one of the two."""
+    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # noqa: ARG002  # the sender is irrelevant
         replicas = self._replicas.setdefault(key, [(0, MISSING)] * 2)
-        teacher, learner, asked = (self.rng.below(2) for _ in range(3))
-        replicas[learner] = max(replicas[learner], replicas[teacher], key=itemgetter(0))
-        reply, written = _applied(request, replicas[asked][1])
+        source, target, serving = (self.rng.below(2) for _ in range(3))
+        replicas[target] = max(replicas[target], replicas[source], key=itemgetter(0))
+        reply, written = _applied(request, replicas[serving][1])
         if written is not MISSING:
             self._writes += 1
-            replicas[asked] = self._writes, written
+            replicas[serving] = self._writes, written
         return reply
 
 
 class LinTso(Answering):
-    """Counts, from 0."""
+    """A timestamp oracle that counts from 0."""
 
     knows = ("ts",)
     _last = -1
 
-    def answer(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # all are alike to it
-        """The next timestamp."""
+    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # noqa: ARG002  # the sender and key are irrelevant
         self._last += 1
         return {"type": "ts_ok", "ts": self._last}
 

@@ -1,4 +1,4 @@
-"""A Python node as a process that speaks Maelstrom's protocol: by the real clock, or by the one that its input tells."""
+"""Runs a Python node as a process that speaks Maelstrom's protocol, in real or cooperative time."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ class _Init(msgspec.Struct, frozen=True):
 
 @dataclass(kw_only=True)
 class NodeProcess:
-    """One node, from `init` to the end of its input; it is the node's clock, too.
+    """Serves one node from `init` to the end of its input, and acts as the node's clock.
 
     Attributes:
-        variant: makes the node and its clients, with its settings.
-        seed: of their luck; no two lives of a node may have the same.
-        folder: holds the disk; None: there is none.
-        timeout_ns: how long a request may take.
-        says_done: whether it prints that it is done after each input; Maelstrom itself would not understand.
-        write: prints.
+        variant: Creates the node and its clients, and holds the settings.
+        seed: The random seed. It must differ between incarnations of a node.
+        folder: The folder of the disk file, or None for no persistence.
+        timeout_ns: The time limit for a request.
+        says_done: Whether to print a `done` line after each input. Maelstrom itself does not accept that line.
+        write: Writes to standard output.
     """
 
     variant: Variant
@@ -59,18 +59,18 @@ class NodeProcess:
     _output: list[Fields] = field(default_factory=list)
 
     def monotonic_ns(self) -> int:
-        """As the last input told, or else as the machine does."""
+        """Return the monotonic time from the last input, or else from the system."""
         return time.monotonic_ns() if self._last.monotonic_ns is None else self._last.monotonic_ns
 
     def wall_ns(self) -> int:
-        """Likewise."""
+        """Return the wall time from the last input, or else from the system."""
         return time.time_ns() if self._last.wall_ns is None else self._last.wall_ns
 
     def serve(self, lines: Iterable[bytes]) -> None:
-        """Handle these lines as they come, and timers between them.
+        """Handle input lines as they arrive, and timers between them.
 
         Raises:
-            UsageError: one is no message, or the first is no `init`.
+            UsageError: A line is not a message, or the first message is not `init`.
         """
         rest = (line for line in lines if line.strip())
         for line in rest:
@@ -104,7 +104,7 @@ class NodeProcess:
                 self._take(msgspec.json.decode(line, type=_Input))
             except msgspec.DecodeError as error:
                 wanted = "a message" if self._gateway else "the message init"
-                raise UsageError(f"standard input: {wanted} of Maelstrom's protocol was expected: {error}") from error
+                raise UsageError(f"standard input: expected {wanted} of Maelstrom's protocol: {error}") from error
         assert self._gateway is not None
         wake_ns = self._gateway.work()
         if self.says_done:
@@ -113,19 +113,19 @@ class NodeProcess:
         self._output.clear()
         return wake_ns
 
-    def _take(self, told: _Input) -> None:
-        self._last = told
-        if not isinstance(told.body.get("type"), str):
+    def _take(self, message: _Input) -> None:
+        self._last = message
+        if not isinstance(message.body.get("type"), str):
             raise msgspec.ValidationError("its body has no `type`")
         if self._gateway is None:
-            init = msgspec.convert(told.body, _Init)
+            init = msgspec.convert(message.body, _Init)
             self._id, rng = init.node_id, SeededRng(stream(self.seed, "dice", init.node_id))
-            self._emit(told.src, {"type": "init_ok", "in_reply_to": init.msg_id})
+            self._emit(message.src, {"type": "init_ok", "in_reply_to": init.msg_id})
             context = Context(self._id, init.node_ids, self, rng, settings=self.variant.settings)
             disk = NodeFile(self.folder and self.folder / f"{Path(self._id).name}.disk")
             self._gateway = Gateway(self.variant, context, disk, self._emit, self.timeout_ns)
-        elif told.src != self._id:
-            self._gateway.receive(told.src, told.body)
+        elif message.src != self._id:
+            self._gateway.receive(message.src, message.body)
 
     def _emit(self, to: NodeId, body: Fields) -> None:
         self._output.append({"src": self._id, "dest": to, "body": body})

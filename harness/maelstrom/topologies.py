@@ -1,4 +1,4 @@
-"""The neighbours that the nodes of a broadcast are told of."""
+"""The topologies of the broadcast workload."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from math import isqrt
 from typing import Final, TypeAlias
 
 Adjacent: TypeAlias = Callable[[int, int, int], bool]
-"""Whether a node and a later one are neighbours, among so many."""
+"""Given two node indices in ascending order and the cluster size, returns whether the nodes are neighbors."""
 
 
 def _grid(one: int, later: int, size: int) -> bool:
@@ -29,7 +29,7 @@ TOPOLOGIES: Final[Mapping[str, Adjacent]] = {
 
 
 def neighbours(topology: str, nodes: Sequence[str]) -> dict[str, list[str]]:
-    """Those of each node."""
+    """Return the neighbors of each node."""
     adjacent, size = TOPOLOGIES[topology], len(nodes)
     return {
         node: [nodes[other] for other in range(size) if other != at and adjacent(min(at, other), max(at, other), size)]

@@ -1,4 +1,4 @@
-"""A program put to the test: find how its time can pass, run it until it fails, and make the failure small."""
+"""Tests a Maelstrom program: chooses a time mode, runs seeds until one fails, and shrinks the failure."""
 
 from __future__ import annotations
 
@@ -7,48 +7,25 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from hashlib import blake2b
-from pathlib import Path
 
 from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import NondeterministicRun, UsageError
 from ..campaigns.store import Store, clear_running
-from ..plan import Plan, Timing, read_plan, write_plan
-from ..programs.governor import Ungoverned
+from ..plan import Plan, Timing, write_plan
+from ..programs.governor import Ungoverned, time_mode_name
 from ..shrinking.failure import Basis, Failure, recovery_ns, shown_at, sizes_kept
 from ..shrinking.shrink import FRUGAL, shrink
 from .plans import Setup, terms_of
-from .runs import ProgramRun, keep, run_program
+from .runs import ProgramRun
 from .workloads import workload_named
-
-
-@dataclass(frozen=True)
-class Trial:
-    """What came of it.
-
-    Attributes:
-        made: the run that decides: the one that fails, made small; else the first that is undecided; else the last.
-        folder: where that is kept.
-        runs: how many seeds were tried.
-        repeats: whether its plan gave the same run again; None where nobody has tried.
-        given_up: why each better way of letting time pass did not work.
-        starts: how many processes shrinking took.
-        is_spent: whether the budget for those ended it.
-    """
-
-    made: ProgramRun
-    folder: Path
-    runs: int = 1
-    repeats: bool | None = None
-    given_up: tuple[str, ...] = ()
-    starts: int = 0
-    is_spent: bool = False
+from .world import MaelstromWorld, Trial
 
 
 def try_program(
     setup: Setup,
-    ways: Sequence[Timing],
+    modes: Sequence[Timing],
     store: Store,
     *,
     is_forced: bool = False,
@@ -56,57 +33,40 @@ def try_program(
     starts_max: int,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Trial:
-    """Run the plans of these seeds until one fails, in the first of these ways that works; every run is kept.
+    """Run the plan of each seed until one fails, using the first time mode that works. Every run is saved.
 
-    Unless the way `is_forced`, a program may offer another.
+    Unless `is_forced` is set, the program may request another time mode.
 
     Raises:
-        UsageError: the setup makes no sense, the program does not start, or none of the ways works.
+        UsageError: The setup is invalid, the program does not start, or no time mode works.
     """
-    chooser = _Chooser(list(ways), is_forced, store, progress)
-    trial = None
+    chooser = _Chooser(list(modes), is_forced, store, progress)
+    result = None
     for runs, seed in enumerate(seeds, 1):
         made = chooser.run(setup.plan(seed))
         if made.anomaly == "not-started" and not made.run.evidence.trace.of_kind("restart"):
             assert isinstance(made.verdict, Refuted)
             raise UsageError("\n    ".join((f"the program does not start: {made.verdict.anomaly}", *made.last_words)))
-        folder = keep(made, store, _name(made))
-        if trial is None or made.anomaly or not isinstance(trial.made.verdict, Undecided):
-            trial = Trial(made, folder)
-        trial = dataclasses.replace(trial, runs=runs, given_up=tuple(chooser.given_up))
+        folder = MaelstromWorld.save(made, store.root, _name(made))
+        if result is None or made.anomaly or not isinstance(result.made.verdict, Undecided):
+            result = Trial(made, folder)
+        result = dataclasses.replace(result, runs=runs, given_up=tuple(chooser.given_up))
         if made.anomaly:
-            return trial if made.program.time == "real" else _Shrinker(trial, starts_max, progress).smallest(store)
-    assert trial is not None, "there is a seed"
-    return trial
-
-
-def replay_plan(path: Path, store: Store) -> Trial:
-    """Run the plan in this file again.
-
-    Raises:
-        UsageError: it makes no sense, or its program cannot be run as it says.
-    """
-    plan = read_plan(path)
-    assert plan.program is not None
-    program = replace(plan.program, home=str((path.parent / plan.program.home).resolve()))
-    try:
-        made = run_program(replace(plan, program=program), trace="notes" if program.time == "real" else "full")
-    except Ungoverned as error:
-        raise UsageError(f"{path}: the time {program.time!r} does not work for its program: {error}") from error
-    repeats = made.run.digest == plan.expect.digest if plan.expect.digest else None
-    return Trial(made, keep(made, store, f"replay-{made.run.digest[:12]}"), repeats=repeats)
+            return result if made.program.time == "real" else _Shrinker(result, starts_max, progress).smallest(store)
+    assert result is not None, "seeds must not be empty"
+    return result
 
 
 def _name(made: ProgramRun) -> str:
-    """Only the same run of the same program has the same name."""
+    """Return a folder name that is unique to this run of this program."""
     plan = made.run.plan
-    told = write_plan(replace(plan, program=replace(made.program, home="."))) + made.run.digest.encode()
-    return f"{plan.workload}-{plan.seed}-{blake2b(told, digest_size=4).hexdigest()}"
+    content = write_plan(replace(plan, program=replace(made.program, home="."))) + made.run.digest.encode()
+    return f"{plan.workload}-{plan.seed}-{blake2b(content, digest_size=4).hexdigest()}"
 
 
 @dataclass
 class _Chooser:
-    """The ways that are left. A run in which one turns out not to work counts for nothing, and begins again."""
+    """The remaining time modes. If one turns out not to work, the run is discarded and restarted with the next."""
 
     ways: list[Timing]
     is_forced: bool
@@ -116,12 +76,12 @@ class _Chooser:
 
     def run(self, plan: Plan) -> ProgramRun:
         assert plan.program is not None
-        way = self.ways[0]
-        self.progress(f"seed {plan.seed}, in {'real' if way == 'real' else 'virtual'} time")
-        plan = replace(plan, program=replace(plan.program, time=way))
+        mode = self.ways[0]
+        self.progress(f"seed {plan.seed}, in {'real' if mode == 'real' else 'virtual'} time")
+        plan = replace(plan, program=replace(plan.program, time=mode))
         try:
             with self.store.stream(plan) as history:
-                made = run_program(plan, takes_offer=not self.is_forced, history=history)
+                made = MaelstromWorld(takes_offer=not self.is_forced, history=history).run(plan)
         except UsageError as error:
             clear_running(self.store)
             if not isinstance(error, Ungoverned):
@@ -129,7 +89,7 @@ class _Chooser:
             self.ways = [error.instead] if error.instead and not self.is_forced else self.ways[1:]
             if not self.ways:
                 raise UsageError(
-                    f"the time {way!r} does not work for this program: {error}. Try another --time"
+                    f"time mode {time_mode_name(mode)!r} does not work for this program: {error}. Try another --time"
                 ) from error
             self.given_up = [] if error.instead == "says" else [*self.given_up, str(error)]
             return self.run(plan)
@@ -138,7 +98,7 @@ class _Chooser:
 
 
 class _Shrinker:
-    """Counts process starts while a failure is made small."""
+    """Shrinks a failure within a limit on process starts."""
 
     def __init__(self, trial: Trial, starts_max: int, progress: Callable[[str], None]) -> None:
         plan = trial.made.run.plan
@@ -156,7 +116,7 @@ class _Shrinker:
         )
 
     def smallest(self, store: Store) -> Trial:
-        """The trial with its smallest failure, which has been run once more to see whether it repeats."""
+        """Return the result with the shrunk failure, which is run once more to check that it is reproducible."""
         found = made = self._trial.made
         is_of_share = found.anomaly == "unavailable" and terms_of(found.run.plan).availability < 1
         shrinks, repeats = self._starts_max > 0 and not is_of_share, False
@@ -168,13 +128,13 @@ class _Shrinker:
                     is_spent=lambda: self._starts >= self._starts_max,
                     strategies=FRUGAL,
                 )
-            made = run_program(self._latest.run.plan, trace="full")
+            made = MaelstromWorld(trace="full").run(self._latest.run.plan)
             repeats = made.run.digest == self._latest.run.digest
         made = made if repeats else self._latest
         return dataclasses.replace(
             self._trial,
             made=made,
-            folder=keep(made, store, _name(made)),
+            folder=MaelstromWorld.save(made, store.root, _name(made)),
             repeats=repeats,
             starts=self._starts,
             is_spent=shrinks and self._starts >= self._starts_max,
@@ -184,8 +144,8 @@ class _Shrinker:
         self._progress(
             f"shrinking: {self._latest.run.plan.size[0]} operations, {self._starts} of {self._starts_max} starts"
         )
-        self._starts += plan.nodes  # also of a run that does not come to its end
-        made = run_program(plan)
+        self._starts += plan.nodes  # counted even if the run raises
+        made = MaelstromWorld().run(plan)
         self._starts += made.starts - plan.nodes
         if made.anomaly != self._trial.made.anomaly:
             return None

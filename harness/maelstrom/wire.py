@@ -1,4 +1,4 @@
-"""Messages and stored values of Python nodes as JSON, and back. Whatever is no scalar or tuple says what it is."""
+"""JSON encoding of the messages and stored values of Python nodes. Values other than scalars and tuples are tagged."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ...histories.values import Map
 
 
 def to_wire(value: Any) -> Any:
-    """What JSON can hold."""
+    """Convert `value` to JSON-compatible data."""
     match value:
         case msgspec.Struct():
             fields = {name: to_wire(getattr(value, name)) for name in value.__struct_fields__}
@@ -32,15 +32,15 @@ def to_wire(value: Any) -> Any:
     return value
 
 
-def from_wire(told: Any) -> Any:
-    """The value again.
+def from_wire(data: Any) -> Any:
+    """Restore a value that `to_wire` converted.
 
     Raises:
-        TypeError: it names a class that is no struct or enumeration of a module that is loaded.
+        TypeError: The data names a class that is not a struct or enum in a loaded module.
     """
-    match told:
+    match data:
         case list():
-            return tuple(map(from_wire, told))
+            return tuple(map(from_wire, data))
         case {"struct": name, "fields": fields}:
             return _class(name, msgspec.Struct)(**{field: from_wire(value) for field, value in fields.items()})
         case {"enum": name, "name": member}:
@@ -51,7 +51,7 @@ def from_wire(told: Any) -> Any:
             return frozenset(from_wire(items))
         case {"bytes": digits}:
             return bytes.fromhex(digits)
-    return told
+    return data
 
 
 def _name_of(value: object) -> str:
@@ -62,5 +62,5 @@ def _class(name: str, base: type) -> Any:
     module, _, path = name.partition(":")
     found: Any = reduce(lambda owner, part: getattr(owner, part, None), path.split("."), sys.modules.get(module))
     if not (isinstance(found, type) and issubclass(found, base)):
-        raise TypeError(f"{name} is no {base.__name__} that this node knows")
+        raise TypeError(f"{name} is not a {base.__name__} that this node knows")
     return found

@@ -1,4 +1,4 @@
-"""The ten workloads: what is asked, by which client, and who judges the answers."""
+"""The ten Maelstrom workloads, each with its generator, client and checker."""
 
 from __future__ import annotations
 
@@ -20,16 +20,16 @@ from .clients import KafkaClient, LinKvClient, PlainClient, TxnClient
 
 @dataclass(frozen=True)
 class MaelstromWorkload:
-    """One of them.
+    """One Maelstrom workload.
 
     Attributes:
-        asks: what is asked until the time limit.
-        client: how it is asked.
-        check: judges a history, given the consistency models that are asked for.
-        final: what each node is asked after it had time to recover, given all that was asked before.
-        converges: whether the verdict rests on those last answers.
-        has_models: whether consistency models can be asked for.
-        timeout_ns: how long a client waits.
+        generator: Generates the operations until the time limit.
+        client: Creates the client that performs them.
+        check: Checks a history, given the requested consistency models.
+        final: Given all earlier operations, returns the final operations for each node after recovery.
+        converges: Whether the verdict depends on those final operations.
+        has_models: Whether `--consistency-models` applies.
+        timeout_ns: The client timeout.
     """
 
     asks: Callable[[operations.KeyPool], Iterator[Invocation]]
@@ -87,10 +87,10 @@ WORKLOADS: Final[Mapping[str, MaelstromWorkload]] = {
 
 
 def workload_named(name: str) -> MaelstromWorkload:
-    """The workload of that name.
+    """Return the workload with this name.
 
     Raises:
-        UsageError: there is none.
+        UsageError: There is no such workload.
     """
     if name not in WORKLOADS:
         raise no_such("workload", name, WORKLOADS)

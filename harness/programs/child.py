@@ -1,4 +1,4 @@
-"""A child process behind two pipes. It leads a group of processes, none of which outlives it or us."""
+"""A child process connected by two pipes. It leads a process group that is killed with it, or when upheld dies."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from .protocol import Misbehaviour
 CHUNK: Final = 1 << 16
 ADDR_NO_RANDOMIZE: Final = 0x0040000
 LAST_WORDS_S: Final = 5.0
-"""So long a process may take to end after it has closed its output."""
+"""The time that a process may take to exit after closing its output."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Launch:
-    """What a process is started with; `folder` is its working directory, and `log` takes its standard error."""
+    """The parameters for starting a process. `folder` is its working directory, and `log` receives its standard error."""
 
     command: Sequence[str]
     folder: Path
@@ -35,12 +35,12 @@ class Launch:
 
 
 class Child:
-    """The pipes are there from the beginning, the process from `start` on.
+    """A child process. The pipes exist from construction, and the process from `start`.
 
     Attributes:
-        input, output: our ends of its standard input and output.
-        unsent: input for which the pipe has had no room yet.
-        closing: what is done at its end.
+        input, output: The parent's ends of its standard input and output.
+        unsent: Input that has not fit into the pipe yet.
+        closing: The cleanup actions to run when it ends.
     """
 
     def __init__(self) -> None:
@@ -56,30 +56,30 @@ class Child:
         self._process: subprocess.Popen[bytes] | None = None
 
     def pair(self, theirs: int, ours: int) -> tuple[int, int]:
-        """Two ends of a channel: we close the one when the process has started, the other at its end."""
+        """Register the ends of a channel: `theirs` is closed once the process has started, and `ours` when it ends."""
         self._theirs.callback(os.close, theirs)
         self.closing.callback(os.close, ours)
         return theirs, ours
 
     def watch(self, fd: int) -> None:
-        """Let `wait` end when this can be read."""
+        """Make `wait` return when `fd` is readable."""
         self._poll.register(fd, select.POLLIN)
 
     def unwatch(self, fd: int) -> None:
-        """Let it end no wait any more."""
+        """Undo `watch`."""
         self._poll.unregister(fd)
 
     def start(self, launch: Launch, environment: Mapping[str, str], fds: Sequence[int] = ()) -> None:
-        """Start the process, with more variables and open files.
+        """Start the process with extra environment variables and inherited file descriptors.
 
         Raises:
-            UsageError: it cannot be started.
+            UsageError: The process cannot be started.
         """
         leash, _ = self.pair(*os.pipe())
         seeds = {"UPHELD_SEED": f"{launch.seed}", "PYTHONHASHSEED": f"{launch.seed % 2**32}"}
         try:
             with _fixed_addresses():
-                self._process = subprocess.Popen(  # noqa: S603  # to run it is what was asked for
+                self._process = subprocess.Popen(  # noqa: S603  # the user's program
                     launch.command,
                     stdin=self._stdin,
                     stdout=self._stdout,
@@ -92,7 +92,7 @@ class Child:
         except OSError as error:
             advice = "If it is a script, check its #! line or name its interpreter, as in --bin 'python node.py'"
             raise UsageError(f"{launch.command[0]} cannot be started: {error.strerror}. {advice}") from error
-        if sys.platform == "linux":  # when our end closes, however we die, the kernel kills the group
+        if sys.platform == "linux":  # the kernel kills the group when our end closes, however we die
             fcntl.fcntl(leash, fcntl.F_SETOWN, -self.pid)
             fcntl.fcntl(leash, fcntl.F_SETSIG, signal.SIGKILL)
             fcntl.fcntl(leash, fcntl.F_SETFL, os.O_ASYNC)
@@ -100,12 +100,12 @@ class Child:
 
     @property
     def pid(self) -> int:
-        """The id of the process, and of its group."""
+        """The ID of the process and of its group."""
         assert self._process is not None
         return self._process.pid
 
     def write(self, more: bytes = b"") -> bool:
-        """Give it as much input as there is room for; answers whether that was any."""
+        """Write as much pending input as the pipe accepts, and return whether anything was written."""
         self.unsent += more
         if not self.unsent:
             return False
@@ -116,14 +116,14 @@ class Child:
         return True
 
     def wait(self, seconds: float) -> list[int]:
-        """Which of its output and what is watched can be read; as soon as one can, or after that time."""
+        """Wait up to `seconds` for the output or a watched descriptor to be readable, and return those that are."""
         return [fd for fd, _ in self._poll.poll(seconds * 1000)]
 
     def lines(self) -> list[bytes]:
-        """The lines that it has finished since the last time.
+        """Return the complete output lines since the last call.
 
         Raises:
-            Misbehaviour: it has ended.
+            Misbehaviour: The process has exited.
         """
         try:
             chunk = os.read(self.output, CHUNK)
@@ -146,13 +146,13 @@ class Child:
         return f"exited with status {status}" if status >= 0 else f"was ended by signal {-status}"
 
     def signal(self, number: int) -> None:
-        """Send it to the whole group."""
+        """Send a signal to the whole process group."""
         if self._process is not None:
             with suppress(ProcessLookupError, PermissionError):
                 os.killpg(self.pid, number)
 
     def end(self) -> None:
-        """Kill it, and wait for that."""
+        """Kill the process group and wait for the process."""
         with self.closing:
             self.signal(signal.SIGKILL)
             if self._process is not None:
@@ -161,7 +161,7 @@ class Child:
 
 @contextmanager
 def _fixed_addresses() -> Iterator[None]:
-    """What this thread starts has its memory at the same addresses each time, where the system allows that."""
+    """Disable address randomization for the processes that this thread starts, if the system allows it."""
     personality = getattr(ctypes.CDLL(None), "personality", lambda _: 0)
     before = personality(0xFFFFFFFF)
     personality(before | ADDR_NO_RANDOMIZE)

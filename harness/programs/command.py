@@ -1,4 +1,4 @@
-"""The command of a program: where its files are, and which ways of letting its time pass are worth a try."""
+"""Resolves a program's command, and lists the time modes to try for it."""
 
 from __future__ import annotations
 
@@ -13,32 +13,32 @@ from ...histories.errors import UsageError
 from ..plan import Program, Timing
 
 GO_MARK: Final = b"\xff Go buildinf:"
-"""The linker of Go writes this into each executable; its runtime goes to the kernel without the C library."""
+"""The marker in every Go executable. Go's runtime makes system calls without the C library, so preloading has no effect."""
 
 
 def resolved(program: Program) -> list[str]:
-    """The command, as it can be given in another folder: words that name files in its home are absolute.
+    """Return the command with absolute paths for files in the program's home, so that it can run in another folder.
 
     Raises:
-        UsageError: there is no such program.
+        UsageError: The program does not exist.
     """
     if not program.command:
-        raise UsageError("the command is empty; say which program is the node, as in --bin ./node")
+        raise UsageError("the command is empty; pass the node program, as in --bin ./node")
     home, (name, *arguments) = Path(program.home).absolute(), program.command
     found = shutil.which(home / name) or (None if os.sep in name else shutil.which(name))
     if found is None and not (home / name).is_file():
-        raise UsageError(f"there is no program {name}, in {home.resolve()} or on the PATH")
+        raise UsageError(f"there is no program {name} in {home.resolve()} or on the PATH")
     return [str(Path(found or home / name).absolute()), *(_located(word, home) for word in arguments)]
 
 
 def _located(word: str, home: Path) -> str:
-    """A bare word stays what it is: it may well be a subcommand, or the name of a module."""
-    is_path = ("." in word or os.sep in word) and os.path.exists(home / word)  # noqa: PTH110  # of any word, however long
+    """Make a path absolute. A bare word is left alone, because it may be a subcommand or a module name."""
+    is_path = ("." in word or os.sep in word) and os.path.exists(home / word)  # noqa: PTH110  # noqa: PTH110  # accepts names of any length
     return str(home / word) if is_path else word
 
 
 def ways(program: Program) -> list[Timing]:
-    """The best comes first. That a program says when it is done shows in any of them."""
+    """Return the time modes to try, best first. Support for cooperative time is detected in any of them."""
     if sys.platform != "linux":
         return ["real"]
     return ["kernel", "real"] if _is_go(Path(resolved(program)[0])) else ["preload", "kernel", "real"]

@@ -1,4 +1,4 @@
-"""What all ways to let the time of a program pass have in common; and the simplest, where it says when it is done."""
+"""The base class of the time modes for programs, and the cooperative mode, in which a program signals when it is idle."""
 
 from __future__ import annotations
 
@@ -15,11 +15,16 @@ from .child import Child, Launch
 from .protocol import Body, Output, body_of, parse_output
 
 GLANCE_S: Final = 0.1
-"""After so long a silence somebody looks what the program is doing."""
+"""How long to wait for output before checking the state of the program."""
+
+
+def time_mode_name(mode: str) -> str:
+    """Return the name of a time mode on the command line. Plans store the cooperative mode as "says"."""
+    return "cooperative" if mode == "says" else mode
 
 
 class Ungoverned(UsageError):
-    """Time cannot pass for this program in this way; `instead` is the way that it offers itself."""
+    """The time mode does not work for this program. `instead` is the mode that the program asks for, if any."""
 
     def __init__(self, why: str, instead: Timing | None = None) -> None:
         super().__init__(why)
@@ -27,19 +32,19 @@ class Ungoverned(UsageError):
 
 
 class Governor(ABC):
-    """Lets one process run, a step at a time.
+    """Runs one process step by step.
 
     Args:
-        clock: of its node.
-        patience_s: how long a step may take.
-        takes_offer: whether a program that says when it is done is to be run that way instead.
+        clock: The node's clock.
+        patience_s: The real-time limit for one step.
+        takes_offer: Whether to switch to cooperative time if the program supports it.
 
     Attributes:
-        sent: the messages that it has printed, and to whom.
+        sent: The messages that the program has printed, each with its destination.
     """
 
     has_clock: ClassVar[bool] = False
-    """Whether the program learns the time from the clock of its node."""
+    """Whether the program reads the time from the node's simulated clock."""
 
     def __init__(self, clock: Clock, patience_s: float, *, takes_offer: bool) -> None:
         self.child = Child()
@@ -47,69 +52,66 @@ class Governor(ABC):
         self._clock, self._patience_s, self._takes_offer = clock, patience_s, takes_offer
 
     def start(self, launch: Launch) -> None:
-        """Start the process."""
         self.child.start(launch, {})
 
     def line(self, sender: str, receiver: str, body: Body) -> bytes:
-        """A message as the program reads it."""
+        """Encode a message as a line of input."""
         return f'{{"src":{json.dumps(body.src or sender)},"dest":"{receiver}","body":{body.json}}}\n'.encode()
 
-    def alarm(self, node: str) -> bytes:  # noqa: ARG002  # for those that write a line
-        """What the program reads when its time has come."""
+    def alarm(self, node: str) -> bytes:  # noqa: ARG002  # noqa: ARG002  # used by subclasses
+        """Return the input to send when the program's wake-up time arrives."""
         return b""
 
     @abstractmethod
     def step(self, line: bytes) -> int | None:
-        """Give it this input, and let it run until it waits; answers after how many nanoseconds it wants to go on.
+        """Send `line` and run the program until it is idle. Return the delay until its next wake-up, if it has one.
 
         Raises:
-            Ungoverned: nobody can tell in this way.
-            Misbehaviour: it has ended, or printed what is no message.
+            UncontrolledTime: This time mode cannot determine whether the program is idle.
+            Misbehaviour: The program exited or printed an invalid message.
         """
 
     def _read(self) -> Output | None:
-        """Take in what it has printed; answers the line that says that it is done, if there is one."""
+        """Read the available output, and return the `done` line if there is one."""
         done = None
         for line in self.child.lines():
             output, body = parse_output(line)
             if body is not None:
                 self.sent.append((output.dest, body))
             elif self._takes_offer:
-                raise Ungoverned("it says when it is done", "says")
+                raise Ungoverned("it uses cooperative time", "says")
             else:
                 done = output
         return done
 
     def _patiently(self) -> Iterator[None]:
-        """Again and again, for as long as a step may take."""
-        yield from (None, None, None)  # most steps end sooner, and behind the fences of a run the clock is dear
+        """Yield repeatedly until the step timeout expires."""
+        yield from (None, None, None)  # most steps end sooner, and the determinism guard makes clock reads slow
         until = time.monotonic() + self._patience_s
         while time.monotonic() < until:
             yield
 
     def _impatience(self, what: str) -> Ungoverned:
-        return Ungoverned(f"it did not {what} within {self._patience_s:g} s (--patience allows more)")
+        return Ungoverned(f"it did not {what} within {self._patience_s:g} s (raise --step-timeout to wait longer)")
 
 
 class Saying(Governor):
-    """The program prints `{"done": true}` after each input, which tells it the time."""
+    """Cooperative time: each input carries the clocks, and the program prints `{"done": true}` after handling it."""
 
     has_clock = True
 
     def line(self, sender: str, receiver: str, body: Body) -> bytes:
-        """With both clocks."""
         clocks = f'{{"monotonic_ns":{self._clock.monotonic_ns()},"wall_ns":{self._clock.wall_ns()},'
         return clocks.encode() + super().line(sender, receiver, body)[1:]
 
     def alarm(self, node: str) -> bytes:
-        """A message from itself."""
+        """Return a `wake` message from the node to itself."""
         return self.line(node, node, body_of({"type": "wake"}))
 
     def step(self, line: bytes) -> int | None:
-        """Until it says so."""
         self.child.write(line)
         for _ in self._patiently():
             if self.child.wait(0.001 if self.child.unsent else GLANCE_S) and (done := self._read()):
                 return done.wake_after_ns
             self.child.write()
-        raise self._impatience("say that it is done")
+        raise self._impatience('print {"done": true}')

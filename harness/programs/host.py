@@ -1,4 +1,4 @@
-"""The processes and folders of a run: a crash is SIGKILL, a restart is a new process, and a wipe empties a folder."""
+"""The processes and folders of a run. A crash is SIGKILL, a restart is a new process, and a wipe empties the folder."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from typing import IO, Any, Final
 
 from ...histories.errors import UsageError
 from ...impl.node import Context
-from ..faults import clocks, disks
+from ..faults import clocks
 from ..plan import Plan, Program
 from .child import Launch
 from .command import resolved
@@ -29,15 +29,15 @@ VIRTUAL: Final[Mapping[str, type[Governor]]] = {"says": Saying, "preload": Prelo
 
 
 class Programs:
-    """Hosts the program of a plan, one run after another (see `system.Host`).
+    """Hosts the program of a plan, one run at a time (see `system.Host`).
 
     Args:
-        greetings: the requests that a node gets after `init`, whenever it starts.
-        takes_offer: whether a run ends with `Ungoverned` when its program turns out to say when it is done.
+        greetings: Returns the requests that a node receives after `init`, on every start.
+        takes_offer: Whether to abort with `UncontrolledTime` if the program turns out to support cooperative time.
 
     Attributes:
-        starts: how many processes there have been.
-        logs: what each node of the last run wrote to its standard error.
+        starts: The number of processes started.
+        logs: Each node's standard error in the last run.
     """
 
     def __init__(
@@ -52,10 +52,10 @@ class Programs:
 
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:
-        """Lasts as long as a run.
+        """Set up folders and logs for one run, and kill all processes at its end.
 
         Raises:
-            UsageError: there is no such program, or the plan has a fault that cannot be done to it.
+            UsageError: The program does not exist, or the plan has clock faults that its time mode does not support.
         """
         self._program = _program_of(plan)
         self._command, self._pace = resolved(self._program), Pace(now)
@@ -71,11 +71,11 @@ class Programs:
             yield
 
     def node(self, context: Context) -> ProgramNode:
-        """A new life; its process starts when it does."""
+        """Create a new incarnation. Its process starts in `on_start`."""
         program, folder = self._program, self._root / context.id
         folder.mkdir(exist_ok=True)
         takes_offer = self._takes_offer and program.time != "says"
-        governor = self._governors[context.id] = (
+        controller = self._governors[context.id] = (
             Paced(context.clock, program.patience_s, self._pace, takes_offer=takes_offer)
             if program.time == "real"
             else VIRTUAL[program.time](context.clock, program.patience_s, takes_offer=takes_offer)
@@ -84,21 +84,19 @@ class Programs:
         launch = Launch(
             command=self._command, folder=folder, log=self._files[context.id], seed=context.rng.below(2**53)
         )
-        return ProgramNode(context, governor, launch, self._greetings(context))
+        return ProgramNode(context, controller, launch, self._greetings(context))
 
     def crash(self, node: str) -> None:
-        """Kill its process."""
-        if governor := self._governors.pop(node, None):
-            governor.child.end()
+        if controller := self._governors.pop(node, None):
+            controller.child.end()
 
     def pause(self, node: str, *, is_paused: bool) -> None:
-        """Stop its process, or let it go on; in virtual time it stands still anyway."""
+        """Stop or continue the process. In virtual time no signal is needed, because it only runs when stepped."""
         if self._program.time == "real" and node in self._governors:
             self._pace.keep()
             self._governors[node].child.signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
 
     def wipe(self, node: str) -> None:
-        """Remove its folder."""
         shutil.rmtree(self._root / node, ignore_errors=True)
 
     def _keep_log(self, node: str) -> None:
@@ -110,19 +108,17 @@ def _program_of(plan: Plan) -> Program:
     if plan.program is None:
         raise UsageError("the plan names no program")
     kinds = {fault.fault for fault in plan.faults}
-    if beyond := kinds & {"rollback", *(kind.name for kind in disks.KINDS)}:
-        raise UsageError(f"{min(beyond)} cannot be done to a program: its disk is a folder, which only a wipe changes")
     has_clock = VIRTUAL.get(plan.program.time, Paced).has_clock
     if not has_clock and (plan.clocks or kinds & {kind.name for kind in clocks.KINDS}):
         raise UsageError(
-            f"with the time {plan.program.time!r} a program reads the real clock, which no plan can put off"
+            f"cannot inject clock faults: in time mode {plan.program.time!r} the program reads the real clock"
         )
     return plan.program
 
 
 @contextmanager
 def _on_one_processor() -> Iterator[None]:
-    """One runs at a time anyway. Handing over is quicker so, and programs count as many processors on every machine."""
+    """Pin to one CPU. Only one process runs at a time, so handoffs are faster and the CPU count is the same everywhere."""
     if sys.platform != "linux":
         yield
         return

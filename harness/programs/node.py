@@ -1,4 +1,4 @@
-"""A program as a node: messages become its input, its output becomes messages, and its waits become a timer."""
+"""Adapts a program to the node interface: messages become its input and output, and its waits become a timer."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from .governor import Governor
 from .protocol import Body, Misbehaviour, body_of, quoted
 
 GREETER: Final = "c00"
-"""The client that sends `init`; no other has this address."""
+"""The address that sends `init`. No real client has it."""
 
 GREETING_NS: Final = 10 * SECOND
-"""So long Maelstrom waits for `init_ok`."""
+"""The time that Maelstrom waits for `init_ok`."""
 
 
 class ProgramNode:
-    """One life of a program. Clients are let in when it has answered `init`, and whatever else it is told first."""
+    """One incarnation of a program. Client requests are held until it has replied to `init` and any other greeting."""
 
     def __init__(
         self, context: Context, governor: Governor, launch: Launch, greetings: Iterable[Mapping[str, Any]]
@@ -37,7 +37,7 @@ class ProgramNode:
             self._greet(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
-        """Let it read the message."""
+        """Pass the message to the process."""
         assert isinstance(message, Body)
         if self._greetings and sender.startswith("c"):
             self._early.append((sender, message))
@@ -46,7 +46,7 @@ class ProgramNode:
             self._step(self._governor.line(sender, self._id, message), out)
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
-        """Let it go on."""
+        """Wake the process, send the next greeting, or report that it did not start."""
         with self._watched(out):
             if name == "wake":
                 self._step(self._governor.alarm(self._id), out)
@@ -65,7 +65,7 @@ class ProgramNode:
             raise
 
     def _greet(self, out: Outbox) -> None:
-        """The next greeting; after the last, the next client that has waited. One step each, since any may be the last."""
+        """Send the next greeting, or else the next held request. Each takes its own step, since any may crash the node."""
         if self._greetings:
             out.set_timer("silence", GREETING_NS)
             self._step(

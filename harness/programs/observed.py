@@ -1,4 +1,4 @@
-"""Virtual time for a program without timers, by asking the kernel whether all of its threads wait."""
+"""The kernel time mode: virtual time for a program without timers, by asking the kernel whether all threads are blocked."""
 
 from __future__ import annotations
 
@@ -11,26 +11,25 @@ from .governor import Governor, Ungoverned
 from .waits import Wait, can_ask, has_timer_file, waits_of
 
 GO: Final = {"GOMAXPROCS": "1", "GODEBUG": "asyncpreemptoff=1", "GOGC": "off", "GOMEMLIMIT": "256MiB"}
-"""One goroutine at a time, and no collector with timers of its own as long as memory lasts."""
+"""Go settings: one goroutine at a time, and no garbage collector (which has timers) until the memory limit."""
 
 PAUSE_MIN_S: Final = 0.0001
 PAUSE_MAX_S: Final = 0.005
 
 
 class KernelObserved(Governor):
-    """It is done when all threads wait, twice in a row, and none has run in between: one look could miss a handover."""
+    """A step ends when two successive samples show all threads blocked and unchanged. One sample could miss a handoff."""
 
     _waits: Sequence[Wait] = ()
 
     def start(self, launch: Launch) -> None:
-        """Start the process, and let it run until it waits for the first time."""
+        """Start the process and run it until it first blocks."""
         self.child.start(launch, GO)
         if not can_ask(self.child.pid):
-            raise Ungoverned("this system does not tell what its threads wait for")
+            raise Ungoverned("this system does not report what threads wait for")
         self.step(b"")
 
     def step(self, line: bytes) -> None:
-        """Until all threads wait for input, or for each other."""
         child, pause_s = self.child, PAUSE_MIN_S
         child.write(line)
         for _ in self._patiently():
@@ -43,4 +42,4 @@ class KernelObserved(Governor):
                 if any(wait.is_timed for wait in waits) or has_timer_file(child.pid):
                     raise Ungoverned("it has timers")
                 return
-        raise self._impatience("come to rest")
+        raise self._impatience("become idle")

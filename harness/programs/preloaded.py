@@ -1,4 +1,4 @@
-"""Virtual time by the preload library; `native/preload/src/simulator.rs` is at the other end of the line."""
+"""The preload time mode: virtual time through a preloaded library, whose side is `native/preload/src/simulator.rs`."""
 
 from __future__ import annotations
 
@@ -22,53 +22,54 @@ UNGOVERNED: Final = -1
 
 
 def library() -> Path | None:
-    """The preload library, where it was built."""
+    """Return the path of the preload library, or None if it was not built."""
     return next(Path(native.__file__).parent.glob("_preload*.so"), None)
 
 
 class Preloaded(Governor):
-    """The library tells when all threads wait, and until when; it is told the time whenever they may go on."""
+    """The library reports when all threads are blocked and until when, and receives the time whenever they may continue."""
 
     has_clock = True
 
     def start(self, launch: Launch) -> None:
-        """Start the process, and let it run until it waits for the first time."""
+        """Start the process and run it until it first blocks."""
         child, path = self.child, library()
         if path is None:
-            raise Ungoverned("upheld was installed without its preload library, which takes a Rust toolchain")
+            raise Ungoverned("upheld was installed without its preload library, which requires a Rust toolchain")
         theirs, self._line = child.pair(*(end.detach() for end in socket.socketpair()))
         child.watch(self._line)
-        self._ahead_ns = launch.seed % MS  # or nodes that seed their dice with the time would all roll the same
+        self._ahead_ns = (
+            launch.seed % MS
+        )  # otherwise nodes that seed their RNG with the time would all get the same seed
         inodes = (os.fstat(fd).st_ino for fd in (theirs, child.input, child.output))
-        told = ",".join(f"{number:020}" for number in (theirs, *inodes, launch.seed, *self._clocks()))
-        if {" ", ":"} & {*str(path)}:  # these end a name in LD_PRELOAD
+        config = ",".join(f"{number:020}" for number in (theirs, *inodes, launch.seed, *self._clocks()))
+        if {" ", ":"} & {*str(path)}:  # these are separators in LD_PRELOAD
             path = Path(f"/proc/{os.getpid()}/fd/{child.closing.enter_context(path.open('rb')).fileno()}")
         libraries = f"{path} {os.environ.get('LD_PRELOAD', '')}"
-        child.start(launch, {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": told, "UV_USE_IO_URING": "0"}, (theirs,))
-        self._rested()
+        child.start(launch, {"LD_PRELOAD": libraries, "UPHELD_PRELOAD": config, "UV_USE_IO_URING": "0"}, (theirs,))
+        self._wait_until_idle()
 
     def _clocks(self) -> tuple[int, int]:
         return self._clock.monotonic_ns(), self._clock.wall_ns() + self._ahead_ns
 
     def step(self, line: bytes) -> int | None:
-        """Until the library tells that all threads wait."""
         now, wall = self._clocks()
         self.child.write(line)
         while True:
-            with suppress(ConnectionError):  # the end of its output tells how it has ended
+            with suppress(ConnectionError):  # an exit is detected by the end of its output
                 os.write(self._line, CLOCKS.pack(now, wall))
-            until = self._rested()
+            until = self._wait_until_idle()
             if not self.child.write():
                 return None if until == NEVER else max(0, until - now)
 
-    def _rested(self) -> int:
-        """Until when it waits."""
+    def _wait_until_idle(self) -> int:
+        """Wait until the program is idle, and return its next wake-up time."""
         child, before = self.child, None
         for _ in self._patiently():
             ready = child.wait(GLANCE_S)
             if child.output in ready:
                 self._read()
-            elif ready and (until := self._told()) is not None:
+            elif ready and (until := self._read_wake_time()) is not None:
                 self._read()
                 return until
             elif not ready:
@@ -76,14 +77,14 @@ class Preloaded(Governor):
                 if waits and waits == before and not any(wait.is_timed for wait in waits) and not child.wait(0):
                     raise Ungoverned("it waits where the preload library cannot see it")
                 before = waits
-        raise self._impatience("come to rest")
+        raise self._impatience("become idle")
 
-    def _told(self) -> int | None:
+    def _read_wake_time(self) -> int | None:
         try:
             until: int = UNTIL.unpack(os.read(self._line, UNTIL.size))[0]
         except (ConnectionError, struct.error):
             self.child.unwatch(self._line)
             return None
         if until == UNGOVERNED:
-            raise Ungoverned("it sets a timer of the kernel", "real")
+            raise Ungoverned("it sets a kernel timer", "real")
         return until

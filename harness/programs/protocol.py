@@ -1,4 +1,4 @@
-"""Maelstrom's protocol: one JSON object a line, with `src`, `dest` and `body`; and the line by which a program is done."""
+"""Maelstrom's protocol (one JSON object per line, with `src`, `dest` and `body`), and cooperative time's `done` line."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ QUOTED_MAX: Final = 120
 
 
 class Misbehaviour(Exception):
-    """A program has done what no node may; the text follows its name in a sentence, and `how` is the kind of anomaly."""
+    """A protocol violation by a program. The message follows the node's name, and `how` is the kind of anomaly."""
 
     def __init__(self, how: str, what: str) -> None:
         super().__init__(what)
@@ -22,9 +22,9 @@ class Misbehaviour(Exception):
 
 
 class Body(Message, frozen=True):
-    """The body of a message, as its sender wrote it. There is a subclass for each `type`, which a trace tells.
+    """A message body, exactly as sent. Each `type` has its own subclass, so that the trace shows it.
 
-    `src` is whom a program names as the sender: one that passes a request on may leave the client there.
+    `src` is the sender that the program named. A program that forwards a request may leave the client's address there.
     """
 
     json: str
@@ -32,12 +32,12 @@ class Body(Message, frozen=True):
 
     @property
     def fields(self) -> dict[str, Any]:
-        """What it says."""
+        """The decoded body."""
         return msgspec.json.decode(self.json, type=dict[str, Any])
 
 
 class Output(msgspec.Struct, frozen=True):
-    """A line of a program: a message, or that it is `done` until input comes or `wake_after_ns` have passed."""
+    """An output line: a message, or `done`, meaning idle until the next input or until `wake_after_ns` has passed."""
 
     src: str | None = None
     dest: str = ""
@@ -62,15 +62,15 @@ def _class_of(tag: str) -> type[Body]:
 
 
 def body_of(fields: Mapping[str, Any]) -> Body:
-    """The message that says this."""
+    """Return the message with these fields."""
     return _class_of(fields["type"])(msgspec.json.encode(fields, enc_hook=dict).decode())
 
 
 def parse_output(line: bytes) -> tuple[Output, Body | None]:
-    """A line of a program, and its message if it is one.
+    """Parse an output line. Return it with its message body, or with None for a `done` line.
 
     Raises:
-        Misbehaviour: it is neither a message, nor does it say that the program is done.
+        Misbehaviour: The line is neither a message nor a `done` line.
     """
     try:
         output = _OUTPUT.decode(line)
@@ -83,5 +83,5 @@ def parse_output(line: bytes) -> tuple[Output, Body | None]:
 
 
 def quoted(text: str) -> str:
-    """As much of it as a sentence holds."""
+    """Truncate `text` for use in a message."""
     return text if len(text) <= QUOTED_MAX else f"{text[:QUOTED_MAX]}..."

@@ -1,4 +1,4 @@
-"""Real time: programs run as they like, and the simulator waits for the clock."""
+"""The real time mode: programs run freely, and the simulator keeps pace with the system clock."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from ...impl.node import MS, SECOND, Clock
 from .governor import GLANCE_S, Governor
 
 LOOK_NS: Final = MS
-"""So often the output of each program is read."""
+"""The interval at which each program's output is polled."""
 
 LAG_MAX_NS: Final = 10 * MS
-"""No more than this is made up for when the simulator was held up: programs would get less time than they are due."""
+"""The maximum lag that the simulator catches up on. Catching up further would give programs less real time than is due."""
 
 
 class Pace:
-    """Keeps the virtual time of a run from going faster than the clock."""
+    """Prevents virtual time from running ahead of the system clock."""
 
     def __init__(self, now: Callable[[], int]) -> None:
         self._now, self._origin_ns = now, time.monotonic_ns()
 
     def keep(self) -> None:
-        """Wait until it is as late as the simulator says."""
+        """Sleep until the system clock reaches the virtual time."""
         early_ns = self._origin_ns + self._now() - time.monotonic_ns()
         if early_ns > 0:
             time.sleep(early_ns / SECOND)
@@ -32,14 +32,13 @@ class Pace:
 
 
 class Paced(Governor):
-    """Nobody knows when it is done. The run stands still until its first word, since starting may take long."""
+    """Polls a program in real time. The run waits for its first output, because starting may be slow."""
 
     def __init__(self, clock: Clock, patience_s: float, pace: Pace, *, takes_offer: bool) -> None:
         super().__init__(clock, patience_s, takes_offer=takes_offer)
         self._pace, self._is_starting = pace, True
 
     def step(self, line: bytes) -> int:
-        """Take what it has printed by now."""
         self._pace.keep()
         self.child.write(line)
         if self._is_starting:

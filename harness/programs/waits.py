@@ -1,5 +1,5 @@
-"""What Linux tells in /proc of the threads of a process and its children: whether all wait, and whether for a time."""
-# ruff: noqa: PTH115, PTH208  # all this is asked for each message, and pathlib would take longer than the kernel
+"""Reads from Linux's /proc whether all threads of a process tree are blocked, and whether any wait has a timeout."""
+# ruff: noqa: PTH115, PTH208  # this runs for every message, and pathlib would be slower than the system calls
 
 from __future__ import annotations
 
@@ -21,21 +21,21 @@ CALLS: Final[dict[str, dict[str, tuple[int, ...]]]] = {
     "nanosleep": {"x86_64": (35,), "aarch64": (101,)},
     "clock_nanosleep": {"x86_64": (230,), "aarch64": (115,)},
 }
-"""The system calls in which a thread waits, with their numbers on each processor."""
+"""The blocking system calls, with their numbers on each architecture."""
 
-NUMBERS: Final = {number: call for call, told in CALLS.items() for number in told.get(platform.machine(), ())}
+NUMBERS: Final = {number: call for call, by_cpu in CALLS.items() for number in by_cpu.get(platform.machine(), ())}
 
 MILLISECONDS_AT: Final = {"poll": 2, "epoll": 3}
 TIME_AT: Final = {"ppoll": 2, "select": 4, "epoll2": 3, "futex": 3, "nanosleep": 0, "clock_nanosleep": 2}
-"""Which argument says for how long: a number, or the address of a time."""
+"""The index of each call's timeout argument: a number of milliseconds, or the address of a time struct."""
 
 NAP_S: Final = 0.01
 IDLE_S: Final = 60.0
-"""The runtime of Go naps for at most this long while it has work, and waits for that long when it has no timer."""
+"""Go's runtime sleeps for at most `NAP_S` while it has work, and for `IDLE_S` when it has no timer."""
 
 
 class Wait(NamedTuple):
-    """A thread that waits; two are equal only if it has not run in between."""
+    """A blocked thread. Two samples are equal only if the thread has not run in between."""
 
     thread: str
     switches: bytes
@@ -44,7 +44,7 @@ class Wait(NamedTuple):
 
 
 def can_ask(pid: int) -> bool:
-    """Whether the kernel tells us what this process does."""
+    """Return whether the kernel exposes this process's system calls."""
     try:
         _read(f"/proc/{pid}/task/{pid}/children")
         return bool(NUMBERS and _read(f"/proc/{pid}/syscall"))
@@ -53,9 +53,9 @@ def can_ask(pid: int) -> bool:
 
 
 def waits_of(pid: int, before: Sequence[Wait] = ()) -> list[Wait] | None:
-    """How each thread waits; None where one of them does not, or comes or goes.
+    """Return the wait of each thread, or None if a thread is running, starting or exiting.
 
-    One that has not run since `before` is not asked again.
+    A thread that has not run since `before` is not queried again.
     """
     known = {(wait.thread, wait.switches): wait for wait in before}
     waits, processes = [], [pid]
@@ -74,7 +74,7 @@ def waits_of(pid: int, before: Sequence[Wait] = ()) -> list[Wait] | None:
 
 
 def has_timer_file(pid: int) -> bool:
-    """Whether it has a timerfd, for which a thread may wait as if for input."""
+    """Return whether the process has a timerfd, on which a timed wait looks like a wait for input."""
     try:
         return any(
             "[timerfd]" in os.readlink(f"/proc/{pid}/fd/{fd}") for fd in os.listdir(f"/proc/{pid}/fd") if int(fd) > 2

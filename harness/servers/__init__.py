@@ -1,5 +1,6 @@
-"""Real servers on this machine: started, used by clients, hurt, and ended whatever happens.
+"""Tests real servers on this machine: starts them, runs clients, injects faults, and always stops them.
 
-`starting` brings a `cluster` up: the nodes (`node`), each below a `supervisor`, and a `proxy` on the links between them.
-A plan is drawn (`drawing`) and done in real time (`run`) by `clients` and by the table of `faults`; `verdicts` says what came of it.
+`starting` starts a `cluster`: each `node` runs under a `supervisor`, and a `proxy` carries the traffic between nodes.
+`generation` generates a plan. `run` executes it in real time with `clients` and `faults`, and `verdicts` checks the
+result. `world` saves and replays the runs of `upheld live`.
 """

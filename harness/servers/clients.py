@@ -1,4 +1,4 @@
-"""Honest clients: each operation is tried once, and one that is not answered in time may or may not have been done."""
+"""Clients for real servers. Each operation is tried once, and a timeout is recorded as indeterminate."""
 
 from __future__ import annotations
 
@@ -20,20 +20,20 @@ from .node import Server
 
 
 class CallThread:
-    """A thread for functions that may never return. Unlike those of an executor, it does not keep Python from exiting."""
+    """A thread for calls that may never return. Unlike an executor's threads, it does not prevent Python from exiting."""
 
     def __init__(self) -> None:
         self._calls: SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None] = SimpleQueue()
         threading.Thread(target=self._work, name="upheld client", daemon=True).start()
 
     def submit(self, function: Callable[[], Any]) -> Future[Any]:
-        """Call it, after those before."""
+        """Queue a call."""
         future: Future[Any] = Future()
         self._calls.put((function, future))
         return future
 
     def close(self) -> None:
-        """It ends when they have returned."""
+        """Stop the thread after the queued calls have returned."""
         self._calls.put(None)
 
     def _work(self) -> None:
@@ -41,12 +41,12 @@ class CallThread:
             function, future = call
             try:
                 future.set_result(function())
-            except BaseException as error:  # noqa: BLE001  # raised where somebody asks for the result
+            except BaseException as error:  # noqa: BLE001  # noqa: BLE001  # re-raised by `Future.result`
                 future.set_exception(error)
 
 
 def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:
-    """One call, in such a thread."""
+    """Run one call in a new daemon thread."""
     thread = CallThread()
     future = thread.submit(partial(function, *arguments))
     thread.close()
@@ -54,24 +54,24 @@ def in_background(function: Callable[..., Any], *arguments: Any) -> Future[Any]:
 
 
 def takes_server(ask: Callable[..., Any]) -> bool:
-    """Whether it is `ask(call, server)`, and not `ask(call)`.
+    """Return True for the signature `ask(call, server)`, and False for `ask(call)`.
 
     Raises:
-        UsageError: it is neither.
+        UsageError: The function has neither signature, or is async.
     """
     if inspect.iscoroutinefunction(ask):
         raise UsageError("the client is async; give a plain function, which may call asyncio.run")
-    for many in (2, 1):
+    for count in (2, 1):
         try:
-            inspect.signature(ask).bind(*range(many))
+            inspect.signature(ask).bind(*range(count))
         except (TypeError, ValueError):
             continue
-        return many == 2
+        return count == 2
     raise UsageError("the client must be a function ask(call, server) that performs one operation")
 
 
 class LiveClient:
-    """One client; `answers` has what came back to it."""
+    """One client. `results` holds the result of each successful operation, as text."""
 
     def __init__(self, ask: Callable[..., Any], model: Model[Any], recorder: Recorder, timeout_s: float) -> None:
         self.answers: list[str] = []
@@ -79,14 +79,13 @@ class LiveClient:
         self._takes_server, self._thread = takes_server(ask), CallThread()
 
     def close(self) -> None:
-        """Let its thread end."""
         self._thread.close()
 
     def perform(self, planned: PlannedOperation, server: Server) -> bool:
-        """Try it once and record it; answers whether it succeeded.
+        """Try the operation once, record it, and return whether it succeeded.
 
         Raises:
-            UsageError: its result is no JSON value, or it cannot be recorded.
+            UsageError: The result is not a JSON value or cannot be recorded.
         """
         try:
             with self._recorder.operation(
@@ -99,13 +98,13 @@ class LiveClient:
                 try:
                     result = self._call(Call(planned.action, planned.key, planned.argument, operation.process), server)
                 except TimeoutError:
-                    operation.indeterminate = True  # whatever was declared definite
+                    operation.indeterminate = True  # even if TimeoutError was declared definite
                     raise
                 if acknowledgements(self._model).get(planned.action, MISSING) is not None:
                     operation.result = result
         except UsageError as error:
             raise UsageError(f"the client's {planned.action}: {error}") from error
-        except Exception:  # noqa: BLE001  # whatever went wrong has been recorded
+        except Exception:  # noqa: BLE001  # noqa: BLE001  # the recorder has recorded the error
             return False
         self.answers.append(answer(result))
         return True
@@ -116,4 +115,4 @@ class LiveClient:
             return future.result()
         self._thread.close()
         self._thread = CallThread()
-        raise TimeoutError(f"no answer within {self._timeout_s:g} s")
+        raise TimeoutError(f"no response within {self._timeout_s:g} s")

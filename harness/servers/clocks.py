@@ -1,4 +1,4 @@
-"""The wall clock of a server, set by libfaketime: it reads the offset from a file whenever the server asks for the time."""
+"""Controls a server's wall clock with libfaketime, which reads the offset from a file on every clock call."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from ..campaigns.store import write_atomically
 IN_ACCESS: Final = 1
 
 TIDY_UP: Final = ("rm", "-f", "/dev/shm/faketime_shm_{pid}", "/dev/shm/sem.faketime_sem_{pid}")  # noqa: S108
-"""What the library leaves when it is killed would stop the next process of that number."""
+"""Removes the files that a killed libfaketime leaves behind, which would block the next process with the same PID."""
 
 
 def libfaketime() -> str:
-    """The library; "" where it is not installed. UPHELD_LIBFAKETIME may say where it is."""
+    """Return the path of libfaketime, or "" if it is not installed. UPHELD_LIBFAKETIME overrides the search."""
     folders = (f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}", "/usr/lib64", "/usr/lib", "/usr/local/lib")
     named = os.environ.get("UPHELD_LIBFAKETIME")
     places = [Path(named)] if named else [Path(folder, "faketime/libfaketimeMT.so.1") for folder in folders]
@@ -28,7 +28,7 @@ def libfaketime() -> str:
 
 
 class FakeClock:
-    """The clock of one node, in a new folder; `environment` is what a server needs to go by it."""
+    """The clock of one node, stored in a new folder. A server must be started with `environment` to use it."""
 
     def __init__(self, folder: Path) -> None:
         folder.mkdir()
@@ -44,12 +44,12 @@ class FakeClock:
         self.jump(0)
 
     def jump(self, amount_ns: int) -> None:
-        """Forward, or back."""
+        """Move the clock by `amount_ns`, which may be negative."""
         self._offset_ns += amount_ns
         write_atomically(self._file, f"{self._offset_ns / SECOND:+.6f}\n".encode())
 
     def watch(self) -> Callable[[], bool]:
-        """What it answers tells, once, whether the clock has been read since; a program in Go never reads it."""
+        """Return a one-shot function that reports whether the clock has been read since. Go programs never read it."""
         libc = ctypes.CDLL(None, use_errno=True)
         events = libc.inotify_init1(os.O_CLOEXEC)
         if events < 0 or libc.inotify_add_watch(events, bytes(self._file.parent), IN_ACCESS) < 0:

@@ -1,4 +1,4 @@
-"""A cluster that runs: what can be done with it inside of `with upheld.cluster(...)`."""
+"""`ServerCluster`: the running servers that `with upheld.cluster(...)` yields."""
 
 from __future__ import annotations
 
@@ -12,51 +12,58 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import asdict, replace
 
-from ...checkers.assessment import Question
-from ...checkers.verdict import Upheld, Verdict
+from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError, no_such
-from ...histories.history import Header
 from ...histories.open_operation import describe
 from ...impl.node import Rng
 from ...specs.model import Call, Model, model_name
-from ...specs.objects import MODELS
 from ..modules import model_of
-from ..plan import Fault, Phases, Plan, read_plan, write_plan
+from ..plan import Fault, Phases, Plan, read_plan
 from ..threads.subject import Subject
-from .clients import in_background, takes_server
+from .clients import in_background
 from .drawing import NAMED, draw_faults, draw_operations, fault_names
 from .faults import ACTIONS, ServerWorld
 from .node import Server
-from .plans import SYSTEM, LiveSettings, check_live_plan, converted, nanoseconds, settings_of
+from .plans import SYSTEM, LiveSettings, converted, nanoseconds
 from .processes import last_words
-from .run import LiveRun
-from .verdicts import judged
+from .runner import ServerPlan, ServerRunner
+
+__all__ = ["REFUSED", "ServerCluster"]
 
 REFUSED: Final = (ConnectionRefusedError,)
-"""Nothing was sent, so nothing was done."""
+"""The default definite failures: the request was never sent, so it had no effect."""
 
 
 class ServerCluster:
-    """Servers that `starting.cluster` has started.
+    """A running cluster of real servers, started by `upheld.cluster`.
 
     Attributes:
-        servers: n1, n2, ...
-        folder: holds their folders and logs, and the plan, history and verdict of the run.
-        has_finding: whether a run has ended otherwise than upheld.
+        servers: The servers n1, n2, ...
+        folder: The folder with the servers' data and logs, and the plan, history and verdict of the run.
     """
 
     def __init__(
         self, world: ServerWorld, folder: Path, ready: Callable[[Server], object] | None, startup_s: float
     ) -> None:
         self.servers = tuple(node.server for node in world.nodes.values())
-        self.folder, self.has_finding = folder, False
+        self.folder = folder
         self._world, self._ready, self._startup_s = world, ready, startup_s
+        self._runner = ServerRunner(world, folder)
+
+    @property
+    def has_finding(self) -> bool:
+        """Whether a run was started and did not end upheld. If so, a temporary folder is not deleted."""
+        return self._runner.has_finding
+
+    @has_finding.setter
+    def has_finding(self, value: bool) -> None:
+        self._runner.has_finding = value
 
     def wait(self) -> None:
-        """Until all servers answer.
+        """Wait until all servers are ready.
 
         Raises:
-            UsageError: one has ended, or does not answer in time.
+            UsageError: A server exited or is not ready in time.
         """
         deadline = time.monotonic() + self._startup_s
         for server in self.servers:
@@ -66,38 +73,45 @@ class ServerCluster:
                         raise UsageError(node.deaths[-1])
                 if time.monotonic() > deadline:
                     raise UsageError(
-                        f"{server.name} is not up after {self._startup_s:g} s (`startup` gives more time): {problem}; "
+                        f"{server.name} is not up after {self._startup_s:g} s (raise `startup` to wait longer): {problem}; "
                         f"{last_words(server.log)}"
                     )
                 time.sleep(0.05)
 
-    def _why_not_ready(self, server: Server, patience_s: float) -> str:
+    def _why_not_ready(self, server: Server, timeout_s: float) -> str:
         try:
-            socket.create_connection((server.host, server.port), patience_s).close()
+            socket.create_connection((server.host, server.port), timeout_s).close()
         except OSError:
             return f"nothing listens on its {{port}}, {server.port}"
         try:
-            return "" if not self._ready or in_background(self._ready, server).result(patience_s) else "`ready` says no"
-        except Exception as error:  # noqa: BLE001  # a server that is starting may cause any
-            return f"`ready` ends in {describe(error)}"
+            return (
+                ""
+                if not self._ready or in_background(self._ready, server).result(timeout_s)
+                else "`ready` returned false"
+            )
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # a starting server may cause any exception
+            return f"`ready` raised {describe(error)}"
 
     def can(self, fault: str) -> str:
-        """Why a fault of this name cannot be done here and now; "" where it can."""
-        return self._world.can(_named(fault).fault)
+        """Return the reason why this fault cannot be injected into this cluster, or "" if it can."""
+        return self._runner.why_unsupported(_named(fault).fault)
 
     @contextmanager
     def fault(self, name: str, **fields: Any) -> Iterator[None]:
-        """A fault that is in force inside of the block: `fault("pause", nodes=["n1"])`, with the fields of a `Fault`.
+        """Inject a fault for the duration of a `with` block, as in `fault("pause", nodes=["n1"])`.
+
+        Args:
+            name: The name of the fault.
+            **fields: Fields of `Fault`.
 
         Raises:
-            UsageError: it makes no sense, or cannot be done here.
+            UsageError: The fault is invalid or is not supported on this cluster.
         """
         for field in sorted(fields.keys() - set(Fault.__struct_fields__)):
             raise no_such("field", field, Fault.__struct_fields__, of="a fault")
         fault = _as_kind(Fault(fault=name, **fields))
         self._world.check(fault)
-        if reason := self.can(name):
-            raise UsageError(f"{name} cannot be done: {reason}")
+        self._runner.check_faults([fault.fault])
         end = self._world.begin(self._world.resolved(fault))
         try:
             yield
@@ -123,36 +137,43 @@ class ServerCluster:
         definite: tuple[type[BaseException], ...] = REFUSED,
         seed: int = 0,
     ) -> Verdict:
-        """Use the servers under faults, heal them, read at each what it holds, and judge what the clients saw.
+        """Run a workload under faults, heal, read the final state from each server, and check the history.
 
         Args:
-            ask: `ask(call, server)` performs one operation, without retries, and answers its result; `ask(call)` chooses the
-                server itself. `call.process` is a new number after each operation whose end is unknown.
-            model: what the system should be.
-            seconds: how long clients and faults go on.
-            faults: names to draw them from, "pause,kill,partition"; or the faults themselves.
-            interval: seconds from one drawn fault to the next.
-            actions: those of the model that the system has; None: all.
-            draw: `draw(dice, number)` gives the operation of that number, in the place of reads and writes of new values.
-            clients: how many; None: two for each node.
-            rate: operations a second, of all clients together.
-            timeout: seconds after which an operation ends `info`, whether or not `ask` returns.
-            settle: seconds between the heal and the final reads.
-            recovery: for how many seconds final reads may fail.
-            consistency: the consistency models that are to hold; None: linearizability.
-            definite: exceptions that rule out that anything was done.
-            seed: decides the operations and faults, and when they are due.
+            ask: `ask(call, server)` performs one operation without retries and returns its result. With the signature
+                `ask(call)` it chooses the server itself. `call.process` changes after each indeterminate operation.
+            model: The model to check against.
+            seconds: The duration of the workload and the faults.
+            faults: Fault names to generate faults from, such as "pause,kill,partition", or a sequence of faults.
+            interval: Seconds between generated faults.
+            actions: The model actions that the system supports. Default: all.
+            draw: `draw(rng, number)` returns the operation with that number. Default: reads, and writes of unique
+                values.
+            clients: The number of clients. Default: two per node.
+            rate: Total operations per second.
+            timeout: Seconds after which an operation is recorded as `info`, even if `ask` has not returned.
+            settle: Seconds between healing and the final reads.
+            recovery: Seconds to keep retrying the final reads.
+            consistency: The consistency models to check. Default: linearizability.
+            definite: Exceptions that mean the operation had no effect.
+            seed: The random seed for the operations, the faults and their times.
 
         Raises:
-            UsageError: an argument makes no sense, a result is no JSON value, or the cluster was exercised before.
+            UsageError: An argument is invalid, a result is not a JSON value, or the cluster has already been used for a
+                run.
         """
-        held = model_of(model)
-        used = Subject(make=lambda: None, model=held, actions=tuple(sorted(actions or held.actions)), perform=ask)
-        for action in sorted(set(used.actions) - held.actions):
-            raise no_such("action", action, sorted(held.actions), of=model_name(held))
+        resolved_model = model_of(model)
+        subject = Subject(
+            make=lambda: None,
+            model=resolved_model,
+            actions=tuple(sorted(actions or resolved_model.actions)),
+            perform=ask,
+        )
+        for action in sorted(set(subject.actions) - resolved_model.actions):
+            raise no_such("action", action, sorted(resolved_model.actions), of=model_name(resolved_model))
         clients = 2 * len(self.servers) if clients is None else clients
         if clients < 1 or not 0 < rate < float("inf"):
-            raise UsageError(f"{clients} clients at a rate of {rate:g}; give numbers above 0")
+            raise UsageError(f"clients and rate must be above 0, got {clients} clients at a rate of {rate:g}")
         names = fault_names(faults) if isinstance(faults, str) else {}
         left_out = {name: reason for name, is_named in names.items() if not is_named and (reason := self.can(name))}
         left_out |= {name: self.can(name) for name in names if NAMED[name].fault not in ACTIONS}
@@ -173,9 +194,9 @@ class ServerCluster:
         plan = replace(
             plan,
             faults=tuple(drawn if isinstance(faults, str) else map(_as_kind, faults)),
-            operations=tuple(draw_operations(plan, used, draw, clients=clients, rate=rate)),
+            operations=tuple(draw_operations(plan, subject, draw, clients=clients, rate=rate)),
         )
-        return self.replay(ask, plan, model=held, definite=definite)
+        return self.replay(ask, plan, model=resolved_model, definite=definite)
 
     def replay(
         self,
@@ -185,31 +206,19 @@ class ServerCluster:
         model: Model[Any] | None = None,
         definite: tuple[type[BaseException], ...] = REFUSED,
     ) -> Verdict:
-        """Do the plan of an earlier `exercise`, or that of its plan.json; `model` is needed where it had no name.
+        """Run the plan of an earlier `exercise` on this cluster and check the history.
+
+        Args:
+            ask: The client function, as for `exercise`.
+            plan: The plan, or the path of its plan.json.
+            model: The model. Required if the plan does not name one.
+            definite: Exceptions that mean the operation had no effect.
 
         Raises:
-            UsageError: as `exercise` does.
+            UsageError: The plan is invalid, or for the same reasons as `exercise`.
         """
         plan = plan if isinstance(plan, Plan) else read_plan(Path(plan))
-        settings, path = settings_of(plan), self.folder / "history.jsonl"
-        if path.exists():
-            raise UsageError("these servers hold what an earlier run wrote; start a new cluster for each run")
-        if model is None and not settings.model:
-            raise UsageError("the model of this plan has no name; give it as `model`")
-        held = model_of(settings.model) if model is None else model
-        question = Question(model=held, consistency=settings.consistency)
-        takes_server(ask)
-        check_live_plan(plan, self._world)
-        kinds = dict.fromkeys(fault.fault for fault in plan.faults)
-        left_out = settings.left_out | {kind: reason for kind in kinds if (reason := self._world.can(kind))}
-        (self.folder / "plan.json").write_bytes(write_plan(plan))
-        self.has_finding = True
-        header = Header(model=settings.model if settings.model in MODELS else None, seed=plan.seed)
-        run = LiveRun(self._world, plan, path, header, definite)
-        run.perform(ask, held, left_out)
-        verdict = judged(run, question, held, left_out)
-        self.has_finding = not isinstance(verdict, Upheld)
-        return verdict
+        return self._runner.run(ServerPlan(plan, ask, model, definite))
 
 
 def _named(name: str) -> Fault:
@@ -219,6 +228,6 @@ def _named(name: str) -> Fault:
 
 
 def _as_kind(fault: Fault) -> Fault:
-    """As a plan has it: `kill` is a crash, and `hold` a partition of that mode."""
+    """Translate a fault name to its form in a plan: `kill` is a crash, and `hold` is a partition mode."""
     fault = converted(fault, Fault, "a fault")
     return replace(fault, **msgspec.to_builtins(_named(fault.fault)))

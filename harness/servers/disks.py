@@ -1,4 +1,4 @@
-"""The folder of a server on lazyfs, a file system that keeps in memory what was not synced, and forgets it when told to."""
+"""Mounts a server's folder on lazyfs, a file system that holds unsynced data in memory and can discard it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ cache = {{apply_eviction = false, simple = {{custom_size = {size}, blocks_per_pa
 
 
 def why_no_lazyfs() -> str:
-    """What this machine lacks for it; "" where nothing."""
+    """Return the reason why lazyfs is unavailable, or "" if it is available."""
     for program in ("lazyfs", "fusermount3"):
         if not shutil.which(program):
             return f"{program} is not on the PATH"
@@ -30,17 +30,17 @@ def why_no_lazyfs() -> str:
 
 
 @contextmanager
-def lazy_disk(mount: Path, folder: Path, *, patience_s: float, is_shared: bool) -> Iterator[Callable[[], None]]:
-    """Mount one; gives the function that loses what was not synced.
+def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -> Iterator[Callable[[], None]]:
+    """Mount lazyfs, and yield a function that discards the unsynced data.
 
     Args:
-        mount: an empty folder.
-        folder: a new one, for what was synced and the files of lazyfs.
-        patience_s: how long lazyfs may take for anything.
-        is_shared: whether another user is to use it.
+        mount: The mount point, an empty folder.
+        folder: A new folder for the synced data and the files of lazyfs.
+        timeout_s: The time limit for each lazyfs action.
+        is_shared: Whether another user needs access.
 
     Raises:
-        UsageError: lazyfs does not start, or does not answer.
+        UsageError: lazyfs does not start or does not respond.
     """
     (folder / "synced").mkdir(parents=True)
     log, pipes = folder / "lazyfs.log", {name: folder / name for name in ("orders", "answers")}
@@ -53,23 +53,23 @@ def lazy_disk(mount: Path, folder: Path, *, patience_s: float, is_shared: bool) 
     options = f"modules=subdir,subdir={synced}{',allow_other' if is_shared else ''}"
     command = ["lazyfs", str(mount), "--config-path", "lazyfs.toml", "-f", "-o", options]
 
-    def forget() -> None:
-        orders.write(b"lazyfs::clear-cache\n")
-        if not select.select([answers], [], [], patience_s)[0]:
-            raise UsageError(f"lazyfs has not answered for {patience_s:g} s; {last_words(log)}")
-        answers.readline()
+    def discard_unsynced() -> None:
+        commands.write(b"lazyfs::clear-cache\n")
+        if not select.select([replies], [], [], timeout_s)[0]:
+            raise UsageError(f"lazyfs did not respond within {timeout_s:g} s; {last_words(log)}")
+        replies.readline()
 
-    with pipes["orders"].open("r+b", buffering=0) as orders, pipes["answers"].open("r+b", buffering=0) as answers:
+    with pipes["orders"].open("r+b", buffering=0) as commands, pipes["answers"].open("r+b", buffering=0) as replies:
         lazyfs = ProcessTree(
             Supervised(command, folder, grace_s=0, afterwards=["fusermount3", "-uzq", str(mount)]), log
         )
         try:
-            deadline = time.monotonic() + patience_s
+            deadline = time.monotonic() + timeout_s
             while not mount.is_mount():
                 if lazyfs.status is not None or time.monotonic() > deadline:
                     raise UsageError(f"lazyfs cannot be mounted at {mount}; {last_words(log)}")
                 time.sleep(0.02)
-            yield forget
+            yield discard_unsynced
         finally:
             lazyfs.end(kill=True)
             lazyfs.wait()

@@ -1,7 +1,7 @@
-"""The operations and faults of a run on servers, drawn from a seed.
+"""Generates the operations and faults of a run on real servers from a seed.
 
-A storm of the simulator is one of thousands, and keeps a few kinds. Here there is one run, so every fault that was asked for
-comes, one after the other, with time to recover between them.
+The simulator makes thousands of runs and enables a few kinds of fault in each. Here there is only one run, so every
+requested fault is injected, one after another, with time to recover in between.
 """
 
 from __future__ import annotations
@@ -32,21 +32,21 @@ NAMED: Final[Mapping[str, Fault]] = {
     "hold": Fault(fault="partition", mode="hold"),
     "slow": Fault(fault="partition", mode="slow"),
 }
-"""What can be asked for, each with what its name says of the fault."""
+"""The fault names that users can request, each with the fields that it implies."""
 
 KEYS_AT_ONCE: Final = 3
 OPERATIONS_OF_A_KEY: Final = 30
-"""Then it is left alone until the final reads, so that no later write hides a lost one."""
+"""The operations per key. The key is then left alone until the final reads, so that no later write hides a lost one."""
 
 OF_AN_ELEMENT: Final = frozenset({"contains", "count", "remove"})
-"""Actions that are about a value that was added before."""
+"""The actions that refer to a previously added value."""
 
 
 def fault_names(faults: str) -> dict[str, bool]:
-    """The names of a list such as "pause,kill", each with whether it stands there itself, or came with a profile.
+    """Parse a list such as "pause,kill". Map each fault name to True if it is listed, or False if a profile implies it.
 
     Raises:
-        UsageError: there is no such fault or profile.
+        UsageError: A name is neither a fault nor a profile.
     """
     words = [word.strip() for word in faults.split(",") if word.strip()]
     for word in words:
@@ -56,13 +56,13 @@ def fault_names(faults: str) -> dict[str, bool]:
 
 
 def draw_faults(plan: Plan, names: Sequence[str], interval_ns: int, *, has_leader: bool) -> Iterator[Fault]:
-    """One in each interval until the plan heals, for more than half of it; intervals shrink until each name has one."""
+    """Yield one fault per interval, lasting over half of it. Intervals are shortened so that every name is used."""
     rng = SeededRng(stream(plan.seed, "faults"))
-    many = max(len(names), plan.phases.heal_ns // interval_ns) if names else 0
+    count = max(len(names), plan.phases.heal_ns // interval_ns) if names else 0
     turns: list[str] = []
-    for number in range(many):
+    for number in range(count):
         turns = turns or rng.shuffled(names)
-        percent_ns = plan.phases.heal_ns // many // 100
+        percent_ns = plan.phases.heal_ns // count // 100
         yield replace(
             _fault(turns.pop(), rng, plan.node_ids, has_leader=has_leader),
             at_ns=percent_ns * (100 * number + rng.between(20, 30)),
@@ -95,53 +95,55 @@ def _fault(name: str, rng: SeededRng, nodes: Sequence[str], *, has_leader: bool)
 
 
 def draw_operations(
-    plan: Plan, used: Subject, draw: Callable[[Rng, int], Call] | None, *, clients: int, rate: float
+    plan: Plan, subject: Subject, draw: Callable[[Rng, int], Call] | None, *, clients: int, rate: float
 ) -> Iterator[PlannedOperation]:
-    """So many a second until the plan heals, each client with a node of its own; then the final reads, at every node.
+    """Yield `rate` operations per second until the heal, with each client bound to a node, and then the final reads.
 
     Raises:
-        UsageError: the model takes no such operations.
+        UsageError: The model does not accept the generated operations.
     """
     rng, nodes = SeededRng(stream(plan.seed, "operations")), plan.node_ids
-    draw = draw or _reads_and_writes(used)
-    many = max(1, round(rate * plan.phases.heal_ns / SECOND))
-    calls = [draw(rng, number) for number in range(1, many + 1)]
+    draw = draw or _reads_and_writes(subject)
+    count = max(1, round(rate * plan.phases.heal_ns / SECOND))
+    calls = [draw(rng, number) for number in range(1, count + 1)]
     for call, at_ns in zip(calls, sorted(rng.below(plan.phases.heal_ns) for _ in calls), strict=True):
         client = rng.below(clients)
         node = nodes[client % len(nodes)] if clients >= len(nodes) else rng.choice(nodes)
         key, argument = told(call.key), told(call.argument)
-        if problem := _problem(used, Call(call.action, key, argument)):
-            raise UsageError(f"operations of {model_name(used.model)} cannot be drawn so: {problem}. Give `draw`")
+        if problem := _problem(subject, Call(call.action, key, argument)):
+            raise UsageError(f"cannot generate operations for {model_name(subject.model)}: {problem}. Pass `draw`")
         yield PlannedOperation(client, at_ns, call.action, key, argument, node)
-    writes = sum(call.action in acknowledgements(used.model) for call in calls)
-    answering = tuple(each for each in used.actions if each not in OF_AN_ELEMENT and not _problem(used, Call(each)))
-    reader = Subject(make=used.make, model=used.model, actions=answering, perform=used.perform)
+    writes = sum(call.action in acknowledgements(subject.model) for call in calls)
+    read_actions = tuple(
+        each for each in subject.actions if each not in OF_AN_ELEMENT and not _problem(subject, Call(each))
+    )
+    reader = Subject(make=subject.make, model=subject.model, actions=read_actions, perform=subject.perform)
     for read in final_reads(reader, tuple(dict.fromkeys(told(call.key) for call in calls)), writes + 1):
-        everywhere = is_pure(used.model, Call(read.action, read.key), 1)
+        everywhere = is_pure(subject.model, Call(read.action, read.key), 1)
         for number in range(len(nodes)) if everywhere else [rng.below(len(nodes))]:
             yield PlannedOperation(number, plan.phases.final_ns, read.action, read.key, node=nodes[number])
 
 
-def _problem(used: Subject, call: Call) -> str:
+def _problem(subject: Subject, call: Call) -> str:
     try:
-        getattr(used.model, "examine", lambda _: None)(call)
+        getattr(subject.model, "examine", lambda _: None)(call)
     except MalformedHistory as problem:
         return str(problem).rstrip(".")
     return ""
 
 
-def _reads_and_writes(used: Subject) -> Callable[[Rng, int], Call]:
-    """As many of the ones as of the others; no value is written to a key twice."""
-    writes = [action for action in used.actions if action in acknowledgements(used.model)]
-    reads = [action for action in used.actions if action not in writes]
+def _reads_and_writes(subject: Subject) -> Callable[[Rng, int], Call]:
+    """Return a generator of equally many reads and writes. No value is written to a key twice."""
+    writes = [action for action in subject.actions if action in acknowledgements(subject.model)]
+    reads = [action for action in subject.actions if action not in writes]
     written: Counter[str | None] = Counter()
 
     def draw(rng: Rng, number: int) -> Call:
         action = rng.choice(rng.choice([actions for actions in (writes, reads) if actions]))
-        key = f"k{number // OPERATIONS_OF_A_KEY + rng.below(KEYS_AT_ONCE)}" if KEYED & used.model.actions else None
+        key = f"k{number // OPERATIONS_OF_A_KEY + rng.below(KEYS_AT_ONCE)}" if KEYED & subject.model.actions else None
         if action in OF_AN_ELEMENT:
             return Call(action, key, max(1, written[key] - rng.below(10)))
         written[key] += action in writes
-        return Call(action, key, of_action(used, action, 0, key, written[key]).argument)
+        return Call(action, key, of_action(subject, action, 0, key, written[key]).argument)
 
     return draw

@@ -1,6 +1,7 @@
-"""How each kind of fault is done to servers, and which of them can be done here and now.
+"""Fault injection for real servers, and the requirements of each kind of fault.
 
-The kinds are those of `harness.faults`, and three that only real processes know: `restart`, `reset` and `power-loss`.
+The kinds are a subset of `harness.faults`, plus three that only apply to real processes: `restart`, `reset` and
+`power-loss`.
 """
 
 from __future__ import annotations
@@ -28,17 +29,16 @@ from .node import LiveNode, stop_all
 from .proxy import Links, Obstacle
 
 Ending: TypeAlias = Callable[[], bool]
-"""Ends a fault, and tells whether it has fired: changed the fate of a node, of bytes, or of a reading of a clock."""
+"""Ends a fault, and returns whether it had an effect on a node, on traffic or on a clock reading."""
 
 
 @dataclass(frozen=True)
 class ServerWorld:
-    """What faults are done to.
+    """The parts of a cluster that faults are injected into.
 
     Attributes:
-        nodes, network: of a cluster.
-        leader: tells which node leads, "" where none does; None where nobody can tell.
-        leaderless: the kinds of the faults that found no leader, and hit the first node.
+        leader: Returns the current leader, or "" if there is none. None if the user gave no leadership check.
+        leaderless: The kinds of the faults that found no leader and hit the first node instead.
     """
 
     nodes: Mapping[str, LiveNode]
@@ -46,14 +46,8 @@ class ServerWorld:
     leader: Callable[[], str] | None
     leaderless: list[str] = field(default_factory=list)
 
-    def can(self, kind: str) -> str:
-        """Why this kind cannot be done; "" where it can."""
-        if kind not in ACTIONS:
-            return "only the simulator does it"
-        return ACTIONS[kind][1](self)
-
     def check(self, fault: Fault) -> None:
-        """Raises: UsageError: the fault makes no sense for these servers."""
+        """Raise `UsageError` if the fault is invalid for these servers."""
         if fault.fault not in {*ACTIONS, *FAULTS}:
             raise no_such("kind of fault", fault.fault, ACTIONS)
         if fault.fault in FAULTS and (problem := FAULTS[fault.fault].problem(fault)):
@@ -63,14 +57,14 @@ class ServerWorld:
         for names in (fault.nodes, *fault.sides, *(link.split(">") for link in fault.cut)):
             for name in names:
                 if name == LEADER and self.leader is None:
-                    raise UsageError(
-                        f"a {fault.fault} hits the leader; give the cluster `leader`, which tells who leads"
-                    )
+                    raise UsageError(f"a {fault.fault} targets the leader; pass `leader` to the cluster to identify it")
                 if name not in {LEADER, *self.nodes}:
-                    raise UsageError(f"a {fault.fault} hits {name!r}; the nodes are {', '.join(self.nodes)}")
+                    raise UsageError(
+                        f"a {fault.fault} targets unknown node {name!r}; the nodes are {', '.join(self.nodes)}"
+                    )
 
     def resolved(self, fault: Fault) -> Fault:
-        """With names in the place of "leader", of nobody, which means all, and of the side of those that are on none."""
+        """Resolve the targets: replace "leader", expand no nodes to all, and add a side for unlisted nodes."""
         is_wanted = any(LEADER in names for names in (fault.nodes, *fault.sides))
         leader = self.leader() if self.leader and is_wanted else ""
         if is_wanted and not leader:
@@ -84,7 +78,7 @@ class ServerWorld:
         return replace(fault, nodes=nodes or tuple(self.nodes), sides=tuple(filter(None, (*sides, rest))))
 
     def begin(self, fault: Fault) -> Ending:
-        """Do a fault that is resolved."""
+        """Inject a fault whose targets are resolved."""
         action, needs = ACTIONS[fault.fault]
         if needs in {_needs_links, _needs_nftables}:
             self.network.look_for_bypasses()
@@ -94,8 +88,8 @@ class ServerWorld:
 # --- nodes, their disks and their clocks
 
 
-def _pause(world: ServerWorld, fault: Fault) -> Ending:
-    nodes = [world.nodes[name] for name in fault.nodes]
+def _pause(targets: ServerWorld, fault: Fault) -> Ending:
+    nodes = [targets.nodes[name] for name in fault.nodes]
     fired = any(node.is_running() for node in nodes)
     for node in nodes:
         node.pause()
@@ -108,8 +102,8 @@ def _pause(world: ServerWorld, fault: Fault) -> Ending:
     return end
 
 
-def _stop(world: ServerWorld, fault: Fault) -> Ending:
-    nodes = [world.nodes[name] for name in fault.nodes]
+def _stop(targets: ServerWorld, fault: Fault) -> Ending:
+    nodes = [targets.nodes[name] for name in fault.nodes]
     fired = any(node.is_running() for node in nodes)
     stop_all(nodes, kill=fault.fault != "restart")
     for node in nodes:
@@ -124,8 +118,8 @@ def _stop(world: ServerWorld, fault: Fault) -> Ending:
     return end
 
 
-def _jump(world: ServerWorld, fault: Fault) -> Ending:
-    clocks = [clock for name in fault.nodes if (clock := world.nodes[name].clock)]
+def _jump(targets: ServerWorld, fault: Fault) -> Ending:
+    clocks = [clock for name in fault.nodes if (clock := targets.nodes[name].clock)]
     for clock in clocks:
         clock.jump(fault.amount_ns)
     watches = [clock.watch() for clock in clocks]
@@ -142,24 +136,24 @@ def _jump(world: ServerWorld, fault: Fault) -> Ending:
 # --- links
 
 
-def _links_of(world: ServerWorld, fault: Fault) -> Links:
-    """Those to and from its nodes."""
-    return frozenset((one, other) for one, other in permutations(world.nodes, 2) if {one, other} & set(fault.nodes))
+def _links_of(targets: ServerWorld, fault: Fault) -> Links:
+    """Return the links to and from the fault's nodes."""
+    return frozenset((one, other) for one, other in permutations(targets.nodes, 2) if {one, other} & set(fault.nodes))
 
 
 async def _late(sent: float, amount_ns: int) -> None:
     await asyncio.sleep(sent + amount_ns / SECOND - time.monotonic())
 
 
-def _partition(world: ServerWorld, fault: Fault) -> Ending:
-    cut = PartitionRule(fault, world.nodes)
-    links = frozenset((one, other) for one, other in permutations(world.nodes, 2) if cut.hits(one, other))
+def _partition(targets: ServerWorld, fault: Fault) -> Ending:
+    cut = PartitionRule(fault, targets.nodes)
+    links = frozenset((one, other) for one, other in permutations(targets.nodes, 2) if cut.hits(one, other))
     if fault.mode == "slow":
-        return world.network.proxy.obstruct(Obstacle(links, lambda _, sent: _late(sent, fault.amount_ns)))
-    return world.network.proxy.obstruct(Obstacle(links, drops=fault.mode == "drop"))
+        return targets.network.proxy.obstruct(Obstacle(links, lambda _, sent: _late(sent, fault.amount_ns)))
+    return targets.network.proxy.obstruct(Obstacle(links, drops=fault.mode == "drop"))
 
 
-def _delay(world: ServerWorld, fault: Fault) -> Ending:
+def _delay(targets: ServerWorld, fault: Fault) -> Ending:
     rng, fired = SeededRng(stream(fault.at_ns or 0, "delay")), False
 
     async def detain(_: bytes, sent: float) -> None:
@@ -168,17 +162,19 @@ def _delay(world: ServerWorld, fault: Fault) -> Ending:
             fired = True
             await _late(sent, rng.between(1, fault.amount_ns))
 
-    undo = world.network.proxy.obstruct(Obstacle(_links_of(world, fault), detain))
+    undo = targets.network.proxy.obstruct(Obstacle(_links_of(targets, fault), detain))
     return lambda: undo() and fired
 
 
-def _reset(world: ServerWorld, fault: Fault) -> Ending:
-    return world.network.proxy.obstruct(Obstacle(_links_of(world, fault), resets=True))
+def _reset(targets: ServerWorld, fault: Fault) -> Ending:
+    return targets.network.proxy.obstruct(Obstacle(_links_of(targets, fault), resets=True))
 
 
-def _loss(world: ServerWorld, fault: Fault) -> Ending:
+def _loss(targets: ServerWorld, fault: Fault) -> Ending:
     lossy = LossyNetwork(fault.rate)
-    undo = world.network.proxy.obstruct(Obstacle(_links_of(world, fault), lambda piece, _: lossy.carry(piece or b".")))
+    undo = targets.network.proxy.obstruct(
+        Obstacle(_links_of(targets, fault), lambda piece, _: lossy.carry(piece or b"."))
+    )
 
     def end() -> bool:
         undo()
@@ -187,29 +183,29 @@ def _loss(world: ServerWorld, fault: Fault) -> Ending:
     return end
 
 
-# --- what they take
+# --- requirements
 
 
 def _needs_nothing(_: ServerWorld) -> str:
     return ""
 
 
-def _needs_links(world: ServerWorld) -> str:
-    return "" if world.network.has_links else "no node has a link to another, by {peers} or {address}"
+def _needs_links(targets: ServerWorld) -> str:
+    return "" if targets.network.has_links else "no node connects to another through {peers} or {address}"
 
 
-def _needs_nftables(world: ServerWorld) -> str:
-    return _needs_links(world) or why_no_loss()
+def _needs_nftables(targets: ServerWorld) -> str:
+    return _needs_links(targets) or why_no_loss()
 
 
-def _needs_clocks(world: ServerWorld) -> str:
-    if all(node.clock for node in world.nodes.values()):
+def _needs_clocks(targets: ServerWorld) -> str:
+    if all(node.clock for node in targets.nodes.values()):
         return ""
     return "the cluster was started without clocks=True" if libfaketime() else "libfaketime is not installed"
 
 
-def _needs_disks(world: ServerWorld) -> str:
-    if all(node.lose_unsynced for node in world.nodes.values()):
+def _needs_disks(targets: ServerWorld) -> str:
+    if all(node.lose_unsynced for node in targets.nodes.values()):
         return ""
     return why_no_lazyfs() or "the cluster was started without disks=True"
 
@@ -226,4 +222,4 @@ ACTIONS: Final[Mapping[str, tuple[Callable[[ServerWorld, Fault], Ending], Callab
     "clock-step": (_jump, _needs_clocks),
     "power-loss": (_stop, _needs_disks),
 }
-"""By kind: how it is done, and what tells why it cannot be."""
+"""For each kind of fault, the function that injects it and the function that returns why it is unavailable."""

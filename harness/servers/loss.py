@@ -1,6 +1,6 @@
-"""Loss of packets: the proxy sends what it carries through TCP connections of a `namespace`, in which nftables drops some.
+"""Packet loss: the proxy relays its data through TCP connections in a `namespace` in which nftables drops packets.
 
-So the kernel retransmits and backs off as on a bad network, while servers and clients stay where they are.
+The kernel then retransmits and backs off as on a lossy network, while servers and clients stay in their own namespace.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ PATIENCE_S: Final = 30.0
 
 
 class LossyNetwork:
-    """A namespace in which each packet is dropped with that probability.
+    """A network namespace that drops each packet with probability `rate`.
 
     Raises:
-        UsageError: this machine cannot make one; the text says why.
+        UsageError: The namespace cannot be created on this machine.
     """
 
     def __init__(self, rate: float) -> None:
@@ -46,7 +46,7 @@ class LossyNetwork:
             raise UsageError(f"nftables cannot be used: {self._end()}")
 
     async def carry(self, data: bytes) -> None:
-        """Returns when these bytes have got through."""
+        """Send `data` through the namespace, and return when all of it has arrived."""
         loop = asyncio.get_running_loop()
         sender, receiver = ends = self._idle.pop() if self._idle else self._connect()
         await loop.sock_sendall(sender, data)
@@ -64,7 +64,7 @@ class LossyNetwork:
         return ends
 
     def close(self) -> int:
-        """End it, when nothing is being carried; answers how many packets were dropped."""
+        """Close the namespace and return the number of dropped packets. No transfer may be in progress."""
         dropped = 0
         with suppress(OSError, ValueError):
             self._control.sendall(b"q")
@@ -73,14 +73,14 @@ class LossyNetwork:
         return dropped
 
     def _end(self) -> str:
-        """Answers the first complaint of the program."""
+        """Stop the helper process and return the first line of its standard error."""
         for end in (self._control, *self._ends):
             end.close()
         return self._process.communicate(timeout=PATIENCE_S)[1].decode(errors="replace").partition("\n")[0]
 
 
 def why_no_loss() -> str:
-    """What this machine lacks for it, found by trying; "" where nothing."""
+    """Try to create a namespace. Return the reason why that fails, or "" if it works."""
     try:
         LossyNetwork(0.5).close()
     except UsageError as error:

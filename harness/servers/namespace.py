@@ -1,7 +1,8 @@
-"""A program that makes a network namespace in which nftables drops packets, and hands out TCP connections that lie in it.
+"""A helper program that creates a network namespace with packet loss, and hands out TCP connections inside it.
 
-Its arguments are the path of `nft` and the rate of loss, and its standard input is a Unix socket. It says `ready`, answers `c`
-with both ends of a new connection, and anything else with how many packets were dropped; then it ends, and the namespace too.
+Its arguments are the path of `nft` and the loss rate, and its standard input is a Unix socket. It first sends `ready`.
+It replies to `c` with both ends of a new connection. It replies to anything else with the number of dropped packets and
+exits, which destroys the namespace.
 """
 
 from __future__ import annotations
@@ -28,12 +29,12 @@ add counter ip upheld dropped
 add chain ip upheld loss {{ type filter hook input priority 0; }}
 add rule ip upheld loss meta mark 1 numgen random mod 1000001 < {share} counter name dropped drop
 """
-"""Connections are marked once they stand, so that handing one out never waits."""
+"""The nftables rules. Connections are marked only once established, so that handing one out never blocks."""
 
 
 def main(nft: str, rate: str) -> None:
-    """Serve until upheld has had enough, or is gone."""
-    _enter_namespace()  # it raises unless it succeeds, so `nft` never sees the network of the machine
+    """Serve requests until upheld sends a stop request or exits."""
+    _enter_namespace()  # raises on failure, so `nft` never sees the host's network
 
     def ask_nft(rules: str) -> bytes:
         return subprocess.run([nft, "--json", rules], check=True, stdout=subprocess.PIPE).stdout  # noqa: S603
@@ -52,11 +53,11 @@ def main(nft: str, rate: str) -> None:
 
 
 def _enter_namespace() -> None:
-    """A new one, with its loopback up; whoever may not make one becomes root in a user namespace first."""
+    """Enter a new network namespace and bring up its loopback. Without privileges, enter a user namespace first."""
     unshare, user = ctypes.CDLL(None, use_errno=True).unshare, os.geteuid()
     if unshare(CLONE_NEWNET):
         if unshare(CLONE_NEWUSER | CLONE_NEWNET):
-            raise OSError(f"a network namespace takes root, or user namespaces ({os.strerror(ctypes.get_errno())})")
+            raise OSError(f"a network namespace requires root or user namespaces ({os.strerror(ctypes.get_errno())})")
         Path("/proc/self/uid_map").write_text(f"0 {user} 1", encoding="ascii")
     with socket.socket() as handle:
         fcntl.ioctl(handle, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))

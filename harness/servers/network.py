@@ -1,4 +1,4 @@
-"""Where the nodes of a cluster are: their ports, the addresses of the proxy that lead to them, and who is calling."""
+"""The addresses of a cluster: node ports, the proxy ports that lead to them, and identification of callers."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ from .node import LiveNode
 from .proxy import HOST, LinkProxy
 
 PORTS: Final = range(20_000, 32_000)
-"""Below those that Linux gives to outgoing connections, so that none is taken while its server is down."""
+"""The ports for servers. They are below Linux's ephemeral range, so that none is taken while its server is down."""
 
 PLACEHOLDER: Final = re.compile(r"\{(\{[\w.:]+\})\}|(?<!\$)\{(?:(n\d+)\.)?([a-z]+)(?::(\w+))?\}")
-"""`{port}`, `{n1.address:peer}`; or one in double braces, which is none."""
+"""Matches a placeholder such as `{port}` or `{n1.address:peer}`, or one that is escaped with double braces."""
 
 
 class ServerNetwork:
-    """Ports and addresses of these nodes, each made when it is first mentioned.
+    """The ports and addresses of the nodes, each allocated on first use.
 
     Attributes:
-        proxy: carries what is sent to the addresses.
-        bypasses: a sentence for each link that was seen to go past the proxy.
+        proxy: Forwards the traffic that is sent to the addresses.
+        bypasses: A message for each link that was seen to bypass the proxy.
     """
 
     def __init__(self, nodes: Mapping[str, LiveNode], here: Path) -> None:
@@ -41,27 +41,27 @@ class ServerNetwork:
         self._lock = threading.Lock()
 
     def close(self) -> None:
-        """Give all ports back."""
+        """Release all ports."""
         self.proxy.close()
         for claim in self._claims:
             claim.close()
 
     @property
     def has_links(self) -> bool:
-        """Whether any node was told an address at which the proxy leads to another."""
+        """Whether any node was given a proxy address of another node."""
         return len(self._nodes) > 1 and bool(self._proxied)
 
     def port(self, node: str, label: str = "") -> int:
-        """The port on which a node is to listen; it has one more for each label."""
+        """Return the port on which `node` must listen. Each label names an additional port."""
         if (node, label) not in self._ports:
             self._ports[node, label] = self._free_port()
         return self._ports[node, label]
 
     def fill(self, node: str, text: str) -> str:
-        """The text with what its placeholders mean to this node.
+        """Return `text` with the placeholders expanded for `node`.
 
         Raises:
-            UsageError: there is no such placeholder, or node.
+            UsageError: A placeholder or node is unknown.
         """
         with self._lock:
             return PLACEHOLDER.sub(lambda at: at[1] or self._meaning(at[2] or node, at[3], at[4] or ""), text)
@@ -90,14 +90,14 @@ class ServerNetwork:
         return str(meanings[word]())
 
     def _proxy_port(self, node: str, label: str, caller: str) -> int:
-        """The port that leads there: that of one caller, or the one that all share."""
+        """Return the proxy port that leads to `node`: a port for one caller, or the shared port if `caller` is ""."""
         if (node, label, caller) not in self._proxied:
             callers = (lambda _source, _port: (caller,)) if caller else self._callers
             self._proxied[node, label, caller] = self.proxy.listen(node, self.port(node, label), callers)
         return self._proxied[node, label, caller]
 
     def _free_port(self) -> int:
-        """One that nobody has; a name among the abstract Unix sockets keeps other clusters from choosing it, too."""
+        """Return an unused port. Binding an abstract Unix socket reserves it against other clusters."""
         first = os.getpid() * 61 % len(PORTS)
         for port in chain(PORTS[first:], PORTS[:first]):
             with suppress(OSError), socket.socket(socket.AF_UNIX) as claim, socket.socket() as trial:
@@ -108,7 +108,7 @@ class ServerNetwork:
         raise UsageError(f"no port from {PORTS[0]} to {PORTS[-1]} is free on {HOST}")
 
     def _callers(self, source: int, port: int) -> Collection[str]:
-        """The node whose process has this connection; none for a client. Who has hung up already may be any node."""
+        """Return the node that owns this connection, nothing for a client, or all nodes if it is already closed."""
 
         def look() -> str:
             return next((name for here, there, name in _connections() if (here, there) == (source, port)), "")
@@ -120,22 +120,22 @@ class ServerNetwork:
         return () if name and look() else tuple(self._nodes)
 
     def look_for_bypasses(self) -> None:
-        """Note which nodes are connected to the very port of another."""
+        """Record the nodes that are connected directly to another node's port."""
         with self._lock:
             owners = {port: node for (node, _), port in self._ports.items()}
         direct = {name: owners[there] for _, there, name in _connections() if there in owners}
         for caller, node in self._nodes.items() if direct else ():
             for other in sorted({direct[name] for name in _descriptors(node) if name in direct} - {caller}):
                 self.bypasses.append(
-                    f"{caller} talks to {other} past the proxy, where no fault of links reaches it; "
-                    "let nodes announce {address} or {proxy}, not {port}"
+                    f"{caller} connects to {other} without the proxy, so network faults do not affect it; "
+                    "make nodes advertise {address} or {proxy}, not {port}"
                 )
 
 
 def _connections() -> Iterator[tuple[int, int, str]]:
-    """The TCP sockets that a process has open: the port of each, that of its other end, and the name of its descriptor.
+    """Yield the local port, remote port and descriptor name of each open TCP socket.
 
-    psutil would read these tables anew for each process, and the proxy waits meanwhile.
+    psutil would reread these tables for each process, which would block the proxy.
     """
     for table in ("/proc/net/tcp", "/proc/net/tcp6"):
         with suppress(FileNotFoundError), Path(table).open(encoding="ascii") as lines:

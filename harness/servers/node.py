@@ -1,4 +1,4 @@
-"""One node of a cluster: what its clients know of it, and its life under faults, which may overlap."""
+"""One node of a cluster: its description for clients, and its processes under possibly overlapping faults."""
 
 from __future__ import annotations
 
@@ -10,17 +10,19 @@ from pathlib import Path
 from .clocks import TIDY_UP, FakeClock
 from .processes import ProcessTree, Supervised, last_words
 
+__all__ = ["Server"]
+
 
 @dataclass(frozen=True, kw_only=True)
 class Server:
-    """A node, as clients and commands know it.
+    """A server of a cluster, as seen by clients and start commands.
 
     Attributes:
-        name: n1, n2, ...
-        host, port: where it listens. Clients come here, past the proxy: each stands on the side of its server.
-        folder: its own, in which it runs.
-        log: the file with all that it has printed.
-        fill: fills in the placeholders of a text, as in its command.
+        name: The node name: n1, n2, ...
+        host, port: The address on which it listens. Clients connect directly, so partitions do not affect them.
+        folder: Its working directory.
+        log: The file with its standard output and standard error.
+        fill: Expands the placeholders in a string, as in the start command.
     """
 
     name: str
@@ -33,13 +35,13 @@ class Server:
 
 @dataclass
 class LiveNode:
-    """The processes of a server, from one start to the next.
+    """The processes of a server across restarts.
 
     Attributes:
-        server, command, user, grace_s: what is started, and how (`ProcessTree`).
-        clock: its clock, where that can be set.
-        lose_unsynced: makes its disk forget, where it can.
-        deaths: a sentence for each time that it ended without being told to.
+        server, command, user, grace_s: How to start it (see `ProcessTree`).
+        clock: Its clock, if that can be set.
+        lose_unsynced: Discards its unsynced writes, if the disk supports that.
+        deaths: A message for each unexpected exit.
     """
 
     server: Server
@@ -54,17 +56,17 @@ class LiveNode:
     _pauses: int = 0
 
     def is_running(self) -> bool:
-        """Whether it has processes; where they have ended by themselves, that is noted."""
+        """Return whether the server has processes, and record an unexpected exit."""
         if self._tree is not None and not self._stops and (status := self._tree.status) is not None:
             self.deaths.append(
-                f"{self.server.name} ended by itself with status {status}; {last_words(self.server.log)}"
+                f"{self.server.name} exited unexpectedly with status {status}; {last_words(self.server.log)}"
             )
             self._tree.end()
             self._tree = None
         return self._tree is not None
 
     def start(self) -> None:
-        """Unless it runs, or a fault keeps it down."""
+        """Start the server, unless it is running or a fault keeps it down."""
         if self._stops or self.is_running():
             return
         what = Supervised(self.command, self.server.folder, self.grace_s, user=self.user)
@@ -75,46 +77,46 @@ class LiveNode:
             self.signal(signal.SIGSTOP)
 
     def stop(self, *, kill: bool) -> None:
-        """Begin to end it; it stays down until `release`."""
+        """Begin to stop the server. It stays down until `release`."""
         if self.is_running() and self._tree is not None:
             self._tree.end(kill=kill)
         self._stops += 1
 
     def wait(self) -> None:
-        """Until it has stopped."""
+        """Wait until the server has stopped."""
         if self._tree is not None:
             self._tree.wait()
             self._tree = None
 
     def release(self) -> None:
-        """Take one `stop` back."""
+        """Undo one `stop`."""
         self._stops -= 1
         self.start()
 
     def pause(self) -> None:
-        """Until `resume`, also across a restart."""
+        """Pause the server until `resume`, even across a restart."""
         self._pauses += 1
         self.signal(signal.SIGSTOP)
 
     def resume(self) -> None:
-        """Take one `pause` back."""
+        """Undo one `pause`."""
         self._pauses -= 1
         if not self._pauses:
             self.signal(signal.SIGCONT)
 
     def signal(self, number: int) -> None:
-        """Send it to all its processes."""
+        """Send a signal to all of the server's processes."""
         if self._tree is not None:
             self._tree.signal(number)
 
     def pids(self) -> list[int]:
-        """Those of its processes; any thread may ask."""
+        """Return the server's process IDs. This method is thread-safe."""
         tree = self._tree
         return [process.pid for process in tree.processes()] if tree else []
 
 
 def stop_all(nodes: Sequence[LiveNode], *, kill: bool) -> None:
-    """End them together; of those that are killed none lives to see another die."""
+    """Stop the nodes together. With `kill`, they are frozen first, so that none observes another's death."""
     for node in nodes if kill else ():
         node.signal(signal.SIGSTOP)
     for node in nodes:

@@ -1,4 +1,4 @@
-"""What a plan for servers holds beside operations and faults, and whether one makes sense."""
+"""The settings and validation of plans for real servers."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from .faults import ServerWorld
 T = TypeVar("T")
 
 SYSTEM: Final = "live"
-"""What such a plan names as its system, and the folder of its runs in a store."""
+"""The `system` of a plan for real servers, and the folder of its runs in the store."""
 
 
 class LiveSettings(msgspec.Struct, frozen=True):
-    """The `settings` of such a plan.
+    """The `settings` of a plan for real servers.
 
     Attributes:
-        model, consistency: what its history is held against.
-        left_out: why, for the kinds of a profile that could not be drawn.
+        model, consistency: What the history is checked against.
+        left_out: For each kind of fault that was skipped, the reason.
     """
 
     model: str
@@ -31,14 +31,14 @@ class LiveSettings(msgspec.Struct, frozen=True):
 
 
 def settings_of(plan: Plan) -> LiveSettings:
-    """Raises: UsageError: it is no plan for servers."""
+    """Return the plan's settings, or raise `UsageError` if it is not a plan for real servers."""
     if plan.system != SYSTEM:
-        raise UsageError(f"the plan is about {plan.system!r} in the simulator; `upheld replay` runs it")
-    return converted(plan.settings, LiveSettings, "the settings of the plan")
+        raise UsageError(f"the plan is for {plan.system!r} in the simulator; run it with `upheld replay`")
+    return converted(plan.settings, LiveSettings, "invalid plan settings")
 
 
 def converted(value: Any, kind: type[T], what: str) -> T:
-    """Raises: UsageError: the value is nothing of that kind."""
+    """Convert `value` to `kind`, or raise a `UsageError` that starts with `what`."""
     try:
         return msgspec.convert(msgspec.to_builtins(value), kind)
     except (msgspec.ValidationError, TypeError) as error:
@@ -46,20 +46,24 @@ def converted(value: Any, kind: type[T], what: str) -> T:
 
 
 def nanoseconds(name: str, seconds: float, *, least_ns: int = 1) -> int:
-    """Raises: UsageError: the argument of that name is no duration."""
+    """Convert the argument `name` from seconds to nanoseconds, or raise `UsageError` if it is out of range."""
     if not least_ns <= seconds * SECOND < 2**62:
-        raise UsageError(f"{name} is {seconds:g}; give a number {'above' if least_ns else 'from'} 0")
+        raise UsageError(f"{name} is {seconds:g}; give a number {'above' if least_ns else 'of at least'} 0")
     return round(seconds * SECOND)
 
 
-def check_live_plan(plan: Plan, world: ServerWorld) -> None:
-    """Raises: UsageError: these servers cannot do it; the text says why."""
+def check_live_plan(plan: Plan, targets: ServerWorld) -> None:
+    """Raise `UsageError` if the plan is invalid for these servers."""
     if not plan.operations:
         raise UsageError("the plan has no operations")
     for operation in plan.operations:
-        if operation.node not in world.nodes:
-            raise UsageError(f"an operation turns to {operation.node!r}; the nodes are {', '.join(world.nodes)}")
+        if operation.node not in targets.nodes:
+            raise UsageError(
+                f"an operation targets unknown node {operation.node!r}; the nodes are {', '.join(targets.nodes)}"
+            )
     for fault in plan.faults:
-        world.check(fault)
+        targets.check(fault)
         if fault.on or fault.at_ns is None or not 0 <= fault.at_ns < plan.phases.heal_ns:
-            raise UsageError(f"a {fault.fault} of servers needs an `at_ns` from 0 to the heal at {plan.phases.heal_ns}")
+            raise UsageError(
+                f"a {fault.fault} on real servers needs an `at_ns` between 0 and the heal at {plan.phases.heal_ns}"
+            )

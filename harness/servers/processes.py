@@ -1,4 +1,4 @@
-"""A command that runs below a `supervisor`, with all processes that it has started."""
+"""A command that runs under a `supervisor`, with all its descendant processes."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ import psutil
 from ...histories.errors import UsageError
 
 KILLED_S: Final = 30.0
-"""A process that is still there so long after SIGKILL hangs in the kernel."""
+"""The time to wait after SIGKILL. A process that outlasts it is stuck in the kernel."""
 
 
 @dataclass(frozen=True)
 class Supervised:
-    """What a supervisor is to run.
+    """The command that a supervisor runs.
 
     Attributes:
-        command: the program and its arguments.
-        folder: where it runs.
-        grace_s: how long after SIGTERM it is killed.
-        environment: beside that of this process.
-        user: as whom it runs; "" for ourselves.
-        afterwards: a command that tidies up after it, also when upheld is gone; `{pid}` is its first process.
+        command: The program and its arguments.
+        folder: The working directory.
+        grace_s: The time from SIGTERM to SIGKILL.
+        environment: Variables to add to this process's environment.
+        user: The user to run as, or "" for the current user.
+        afterwards: A cleanup command, which runs even if upheld has died. `{pid}` is replaced with the main process ID.
     """
 
     command: Sequence[str]
@@ -42,15 +42,15 @@ class Supervised:
 
 
 class ProcessTree:
-    """One start of a command; all that it prints is added to the log.
+    """One execution of a command. Its output is appended to the log.
 
     Raises:
-        UsageError: it cannot be started.
+        UsageError: The command cannot be started.
     """
 
-    def __init__(self, what: Supervised, log: Path) -> None:
-        self._name, self._grace_s = what.command[0], what.grace_s
-        orders = {**asdict(what), "folder": str(what.folder), "parent": os.getpid()}
+    def __init__(self, spec: Supervised, log: Path) -> None:
+        self._name, self._grace_s = spec.command[0], spec.grace_s
+        request = {**asdict(spec), "folder": str(spec.folder), "parent": os.getpid()}
         with log.open("ab") as output:
             self._supervisor = subprocess.Popen(  # noqa: S603  # our own program
                 [sys.executable, "-P", Path(__file__).with_name("supervisor.py")],
@@ -64,31 +64,30 @@ class ProcessTree:
         self._input, self._root = self._supervisor.stdin, psutil.Process(self._supervisor.pid)
         problem = "interrupted"
         try:
-            with self._supervisor.stdout as answers:
-                self._input.write(json.dumps(orders).encode() + b"\n")
+            with self._supervisor.stdout as replies:
+                self._input.write(json.dumps(request).encode() + b"\n")
                 self._input.flush()
-                problem = os.fsdecode(answers.readline()).strip()
+                problem = os.fsdecode(replies.readline()).strip()
         finally:
             if problem:
                 self.end()
                 self.wait()
         if problem:
-            raise UsageError(f"cannot start {problem}; is it installed, and may it be run?")
+            raise UsageError(f"cannot start {problem}; is it installed and executable?")
 
     @property
     def status(self) -> int | None:
-        """That of the command, as a shell tells it; None while any of its processes is there."""
+        """The command's exit status in shell convention, or None while any of its processes is alive."""
         return self._supervisor.poll()
 
     def processes(self) -> list[psutil.Process]:
-        """Those that are there now."""
         try:
             return self._root.children(recursive=True)
         except psutil.NoSuchProcess:
             return []
 
     def signal(self, number: int) -> None:
-        """Send a signal to all of them, also to those that are forked meanwhile."""
+        """Send a signal to all processes, including those forked in the meantime."""
         reached: list[psutil.Process] = []
         for _ in range(2):
             for process in self.processes():
@@ -98,27 +97,27 @@ class ProcessTree:
                         process.send_signal(number)
 
     def end(self, *, kill: bool = False) -> None:
-        """Begin to end them: by SIGTERM, or at once."""
+        """Begin to stop the processes, with SIGTERM or, if `kill` is set, with SIGKILL."""
         if not self._input.closed:
             with suppress(BrokenPipeError), self._input:
                 self._input.write(b"k" if kill else b"t")
 
     def wait(self) -> None:
-        """Until none is left.
+        """Wait until all processes have exited.
 
         Raises:
-            UsageError: one does not end.
+            UsageError: A process does not exit.
         """
         try:
             self._supervisor.wait(self._grace_s + KILLED_S)
         except subprocess.TimeoutExpired:
             left = ", ".join(str(process.pid) for process in self.processes())
-            raise UsageError(f"{self._name} does not end, even by SIGKILL; look at the processes {left}") from None
+            raise UsageError(f"{self._name} did not exit even after SIGKILL; inspect the processes {left}") from None
 
 
 def last_words(log: Path) -> str:
-    """The last line of a log and where that is, for the end of a message."""
+    """Return a phrase with the log's path and last line, for use in an error message."""
     with log.open("rb") as file:
         file.seek(max(0, log.stat().st_size - 4096))
         lines = file.read().decode(errors="replace").strip().splitlines()
-    return f"{log} ends with {lines[-1][-200:]!r}" if lines else "it has printed nothing"
+    return f"{log} ends with {lines[-1][-200:]!r}" if lines else "it printed nothing"

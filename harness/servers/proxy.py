@@ -1,4 +1,4 @@
-"""The proxy on the links between servers: it carries TCP, each direction for itself, past whatever obstacles are in force."""
+"""The TCP proxy between servers. It forwards each direction separately, and applies the active network faults."""
 
 from __future__ import annotations
 
@@ -15,26 +15,27 @@ from typing import Any, Final, TypeAlias
 HOST: Final = "127.0.0.1"
 PIECE: Final = 16_384
 PIECES_MAX: Final = 256
-"""So many pieces of at most so many bytes wait in one direction; then the sender has to."""
+"""The maximum number of chunks buffered in one direction. After that the sender blocks."""
 
 Links: TypeAlias = frozenset[tuple[str, str]]
-"""Each from a sender to a receiver."""
+"""A set of (sender, receiver) pairs."""
 
 Callers: TypeAlias = Callable[[int, int], Collection[str]]
-"""The nodes that may have connected from one port to another."""
+"""Given the source and destination ports of a connection, returns the nodes that may have opened it."""
 
 
 @dataclass(eq=False)
 class Obstacle:
-    """What a fault does to links.
+    """The effect of a fault on links.
 
     Attributes:
-        links: those that it is on.
-        detain: told a piece and when it was sent, it returns when that may go on; None: when the obstacle is gone.
-        drops: whether what it has detained is lost. No stream goes on with a gap, so its connection is reset then.
-        resets: whether connections are reset, those that stand and new ones.
-        met: whether anything has come to it.
-        detained: a task for each piece that waits.
+        links: The affected links.
+        detain: Called with a chunk and its send time; returns when the chunk may pass. If None, chunks wait until the
+            fault ends.
+        drops: Whether detained chunks are lost. A TCP stream cannot have gaps, so the connection is then reset.
+        resets: Whether existing and new connections are reset.
+        met: Whether any traffic was affected.
+        detained: A task for each waiting chunk.
     """
 
     links: Links
@@ -57,40 +58,40 @@ class LinkProxy:
         self._thread.start()
 
     def listen(self, node: str, port: int, callers: Callers) -> int:
-        """A new port that leads to that port of a node."""
+        """Open a proxy port that forwards to `port` of `node`, and return its number."""
         listener = socket.create_server((HOST, 0), backlog=1024)
         listener.setblocking(False)
         self._listeners.append(listener)
         own: int = listener.getsockname()[1]
 
         def accept() -> None:
-            with suppress(OSError):  # it has gone again
+            with suppress(OSError):  # the caller has already disconnected
                 near, (_, source) = listener.accept()
                 links = frozenset((caller, node) for caller in callers(source, own))
                 task = self._loop.create_task(self._serve(near, port, links))
                 self._connections[task] = links
                 task.add_done_callback(self._connections.pop)
-                task.add_done_callback(lambda _: near.close())  # also where it never began
+                task.add_done_callback(lambda _: near.close())  # even if the task never started
 
         self._loop.call_soon_threadsafe(self._loop.add_reader, listener, accept)
         return own
 
-    def obstruct(self, obstacle: Obstacle) -> Callable[[], bool]:
-        """Put it in force. What it answers takes it away, and tells whether anything has met with it."""
+    def obstruct(self, fault: Obstacle) -> Callable[[], bool]:
+        """Activate a link fault. Return a function that deactivates it and reports whether it affected any traffic."""
 
         async def begin() -> None:
-            self._obstacles.append(obstacle)
-            hit = [task for task, links in self._connections.items() if obstacle.resets and links & obstacle.links]
-            obstacle.met = bool(hit)
+            self._obstacles.append(fault)
+            hit = [task for task, links in self._connections.items() if fault.resets and links & fault.links]
+            fault.met = bool(hit)
             await _cancel(hit)
 
         async def end() -> None:
-            self._obstacles.remove(obstacle)
-            await _cancel(list(obstacle.detained))
+            self._obstacles.remove(fault)
+            await _cancel(list(fault.detained))
 
         def undo() -> bool:
             self._do(end())
-            return obstacle.met
+            return fault.met
 
         self._do(begin())
         return undo
@@ -113,7 +114,7 @@ class LinkProxy:
         asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     async def _serve(self, near: socket.socket, port: int, forth: Links) -> None:
-        """One connection; unless both sides close it, both see it reset."""
+        """Forward one connection. Unless both sides close it normally, both see a reset."""
         back = frozenset((receiver, sender) for sender, receiver in forth)
         with socket.socket() as far:
             for end in (near, far):
@@ -125,53 +126,53 @@ class LinkProxy:
                 await self._loop.sock_connect(far, (HOST, port))
                 async with asyncio.TaskGroup() as tasks:
                     for source, sink, links in ((near, far, forth), (far, near, back)):
-                        pieces: asyncio.Queue[tuple[bytes | None, float]] = asyncio.Queue(PIECES_MAX)
-                        reading = tasks.create_task(self._read(source, pieces))
-                        tasks.create_task(self._write(pieces, sink, links)).add_done_callback(reading.cancel)
+                        chunks: asyncio.Queue[tuple[bytes | None, float]] = asyncio.Queue(PIECES_MAX)
+                        reading = tasks.create_task(self._read(source, chunks))
+                        tasks.create_task(self._write(chunks, sink, links)).add_done_callback(reading.cancel)
                 for end in (near, far):
                     _on_close(end, reset=False)
             except* OSError:
                 pass
 
-    async def _read(self, source: socket.socket, pieces: asyncio.Queue[tuple[bytes | None, float]]) -> None:
-        """The end of a stream is an empty piece, and a reset is None: neither gets through a cut."""
+    async def _read(self, source: socket.socket, chunks: asyncio.Queue[tuple[bytes | None, float]]) -> None:
+        """Queue the chunks from `source`. End of stream is b"" and a reset is None; neither crosses a partition."""
         while True:
             try:
-                piece = await self._loop.sock_recv(source, PIECE)
+                chunk = await self._loop.sock_recv(source, PIECE)
             except OSError:
-                piece = None
-            await pieces.put((piece, time.monotonic()))
-            if not piece:
+                chunk = None
+            await chunks.put((chunk, time.monotonic()))
+            if not chunk:
                 return
 
     async def _write(
-        self, pieces: asyncio.Queue[tuple[bytes | None, float]], sink: socket.socket, links: Links
+        self, chunks: asyncio.Queue[tuple[bytes | None, float]], sink: socket.socket, links: Links
     ) -> None:
         while True:
-            piece, sent = await pieces.get()
-            await self._pass(links, piece or b"", sent)
-            if piece is None:
+            chunk, sent = await chunks.get()
+            await self._pass(links, chunk or b"", sent)
+            if chunk is None:
                 raise ConnectionResetError
             try:
-                if not piece:
+                if not chunk:
                     sink.shutdown(socket.SHUT_WR)
                     return
-                await self._loop.sock_sendall(sink, piece)
-            except OSError:  # the other direction brings the news
+                await self._loop.sock_sendall(sink, chunk)
+            except OSError:  # the other direction reports the failure
                 return
 
-    async def _pass(self, links: Links, piece: bytes, sent: float) -> None:
-        """Get past each obstacle, also those that come meanwhile."""
+    async def _pass(self, links: Links, chunk: bytes, sent: float) -> None:
+        """Wait for each link fault in turn, including those activated in the meantime."""
         passed: list[Obstacle] = []
-        while obstacle := next((each for each in self._obstacles if each.links & links and each not in passed), None):
-            passed.append(obstacle)
-            obstacle.met = True
-            if not obstacle.resets:
-                wait = asyncio.ensure_future(obstacle.detain(piece, sent) if obstacle.detain else asyncio.Future())
-                obstacle.detained.add(wait)
-                wait.add_done_callback(obstacle.detained.discard)
+        while fault := next((each for each in self._obstacles if each.links & links and each not in passed), None):
+            passed.append(fault)
+            fault.met = True
+            if not fault.resets:
+                wait = asyncio.ensure_future(fault.detain(chunk, sent) if fault.detain else asyncio.Future())
+                fault.detained.add(wait)
+                wait.add_done_callback(fault.detained.discard)
                 await asyncio.gather(wait, return_exceptions=True)
-            if obstacle.resets or obstacle.drops:
+            if fault.resets or fault.drops:
                 raise ConnectionResetError
 
 

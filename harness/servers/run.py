@@ -1,4 +1,4 @@
-"""A plan, done to servers in real time: operations under faults, the heal, a quiet time, and the final reads."""
+"""Executes a plan on real servers: operations under faults, healing, a quiet period, and the final reads."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ from .clients import LiveClient, in_background
 from .faults import Ending, ServerWorld
 
 LATE_NS: Final = 250 * MS
-"""An operation that is overdue by more is left out, so that no burst follows a timeout."""
+"""An operation that is overdue by more than this is skipped, so that a timeout is not followed by a burst."""
 
 AGAIN_NS: Final = 100 * MS
-"""A final read that failed is followed by a new one so much later."""
+"""The delay before a failed final read is retried."""
 
 
 @dataclass
 class DoneFault:
-    """A fault as it happened: whom it hit, from when until when, and whether it changed the fate of anything."""
+    """A fault as it was injected: its targets, its start and end times, and whether it had an effect."""
 
     fault: Fault
     begin_ns: int
@@ -39,23 +39,23 @@ class DoneFault:
 
 
 class LiveRun:
-    """One run, which is recorded into a file while it happens.
+    """One run, recorded to a file as it happens.
 
     Attributes:
-        world, plan, path: to whom it is done, what, and the file.
-        faults: those that were done, in the order in which they began.
-        answers: what came back to the clients.
-        read, unread: the final reads that were answered, and those that never were.
+        targets, plan, path: The servers, the plan, and the history file.
+        faults: The injected faults, in order of their start.
+        results: The result of each successful operation, as text.
+        read, unread: The final reads that succeeded, and those that never did.
     """
 
     def __init__(
-        self, world: ServerWorld, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
+        self, targets: ServerWorld, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
     ) -> None:
         self.faults: list[DoneFault] = []
         self.answers: list[str] = []
         self.read: list[PlannedOperation] = []
         self.unread: list[PlannedOperation] = []
-        self.world, self.plan, self.path = world, plan, path
+        self.world, self.plan, self.path = targets, plan, path
         self._in_force: dict[int, Ending] = {}
         self._stopped = threading.Event()
         self._agenda = sched.scheduler(self._now_ns, self._sleep)
@@ -64,10 +64,10 @@ class LiveRun:
         self._working: list[Future[None]] = []
 
     def perform(self, ask: Callable[..., Any], model: Model[Any], left_out: Collection[str]) -> None:
-        """Do all of it, but for faults of those kinds.
+        """Execute the plan, skipping the kinds of fault in `left_out`.
 
         Raises:
-            UsageError: a result is no JSON value, or a server cannot be started again.
+            UsageError: A result is not a JSON value, or a server cannot be restarted.
         """
         plan, phases = self.plan, self.plan.phases
         clients = {
@@ -112,7 +112,7 @@ class LiveRun:
         return time.monotonic_ns() - self._origin_ns
 
     def _sleep(self, time_ns: float) -> None:
-        """What stops a client is raised at once."""
+        """Sleep, but raise immediately if a client thread fails."""
         until_ns = self._now_ns() + time_ns
         for client in wait(self._working, max(0, time_ns) / SECOND, FIRST_EXCEPTION).done:
             client.result()
@@ -153,7 +153,7 @@ class LiveRun:
                 client.perform(planned, self.world.nodes[planned.node].server)
 
     def _read_finally(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
-        """Each until it is answered, as a new operation each time, or the time for recovery is over."""
+        """Retry each read, as a new operation, until it succeeds or the recovery time is over."""
         deadline_ns = self._now_ns() + self.plan.phases.end_ns - self.plan.phases.final_ns
         for number, planned in enumerate(reads):
             while not client.perform(planned, self.world.nodes[planned.node].server):

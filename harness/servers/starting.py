@@ -1,4 +1,4 @@
-"""How a cluster comes up and goes down: folders, commands, the wait until all answer, and the end of all that was started."""
+"""Starts and stops a cluster: creates folders, expands commands, waits for readiness, and cleans up."""
 
 from __future__ import annotations
 
@@ -24,6 +24,8 @@ from .node import LiveNode, Server, stop_all
 from .plans import nanoseconds
 from .proxy import HOST
 
+__all__ = ["cluster"]
+
 
 @contextmanager
 def cluster(
@@ -39,32 +41,34 @@ def cluster(
     startup: float = 30.0,
     grace: float = 2.0,
 ) -> Iterator[ServerCluster]:
-    """Servers that run and answer inside of the block. They end with it, and with this process, also by SIGKILL.
+    """Start a cluster of real servers for the duration of a `with` block.
+
+    The servers are ready when the block begins. They stop when it ends, or when this process dies, even by SIGKILL.
 
         with cluster(["./server", "--id", "{node}", "--port", "{port}", "--peers", "{peers}"]) as servers:
             print(servers.exercise(ask, "kv", faults="pause,kill,partition"))
 
     Args:
-        command: starts a node in its folder; with placeholders (docs/servers.md). A function is asked once for that of each
-            server, and may write files for it.
-        nodes: how many; they are called n1, n2, ...
-        ready: whether a server whose port is open can be used; what it raises means "not yet".
-        leader: whether a server leads; with it, faults aim at the leader.
-        folder: a new or empty one for their folders, their logs and the run. None takes a temporary one, which is kept if
-            something went wrong.
-        user: as whom they run where we are root, for servers that refuse to run as root.
-        clocks: start them with libfaketime, where it is installed; faults of clocks need it.
-        disks: put their folders on lazyfs, where it is installed; `power-loss` needs it.
-        startup: seconds until all of them must answer.
-        grace: seconds from SIGTERM to SIGKILL, and for which `leader` is waited.
+        command: The command that starts a node in its folder, with placeholders (see docs/servers.md). A function is
+            called once per server to return the command, and may write files for it.
+        nodes: The number of servers. They are named n1, n2, ...
+        ready: Returns whether a server with an open port is ready. An exception means "not yet".
+        leader: Returns whether a server is the leader. If given, faults can target the leader.
+        folder: A new or empty folder for the servers' data, their logs and the run. By default a temporary folder is
+            used, which is deleted unless something went wrong.
+        user: The user to run the servers as if this process is root, for servers that refuse to run as root.
+        clocks: Whether to start the servers with libfaketime, if it is installed. Clock faults require this.
+        disks: Whether to put the servers' folders on lazyfs, if it is installed. `power-loss` requires this.
+        startup: Seconds to wait for all servers to be ready.
+        grace: Seconds from SIGTERM to SIGKILL, and the time to wait for a leader.
 
     Raises:
-        UsageError: a server cannot be started, ends, or does not answer.
+        UsageError: A server cannot be started, exits, or does not become ready.
     """
     if not sys.platform.startswith("linux"):
         raise UsageError("a cluster of servers needs Linux; elsewhere, run upheld in a container")
     if nodes < 1:
-        raise UsageError(f"a cluster of {nodes} nodes; there must be one at least")
+        raise UsageError(f"a cluster needs at least one node, got {nodes} nodes")
     nanoseconds("startup", startup)
     nanoseconds("grace", grace)
     user = user if os.geteuid() == 0 else ""
@@ -81,7 +85,7 @@ def cluster(
             if clocks and libfaketime():
                 node.clock = FakeClock(root / f"{name}.clock")
             if disks and not why_no_lazyfs():
-                disk = lazy_disk(own, root / f"{name}.disk", patience_s=startup, is_shared=bool(user))
+                disk = lazy_disk(own, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
                 node.lose_unsynced = stack.enter_context(disk)
         for node in members.values():
             node.command = _words(command(node.server) if callable(command) else command, node.server)
@@ -104,22 +108,22 @@ def _new_folder(named: Path | str | None, *, is_shared: bool) -> Path:
         return folder
     folder = Path(named).absolute()
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
-        raise UsageError(f"{named} is no empty folder, and servers must begin with nothing; name a new one")
+        raise UsageError(f"{named} is not an empty folder; servers must start without data, so use a new one")
     folder.mkdir(parents=True, exist_ok=True)
     return folder
 
 
 def _words(command: str | Sequence[str], server: Server) -> list[str]:
-    """With placeholders filled in. A server runs in its own folder, so files that lie here get their whole path."""
+    """Split the command and expand its placeholders. Local files get absolute paths, since a server runs elsewhere."""
     try:
         words = shlex.split(command) if isinstance(command, str) else [str(word) for word in command]
     except ValueError as error:
         raise UsageError(f"the command {command!r} cannot be split into words: {error}") from error
     if not words:
-        raise UsageError("the command is empty; say what starts a server, as in './server --port {port}'")
+        raise UsageError("the command is empty; pass a command that starts a server, such as './server --port {port}'")
 
     def found(word: str) -> str:
-        with suppress(OSError):  # too long for a name
+        with suppress(OSError):  # too long for a file name
             if {".", "/"} & set(word) and Path(word).is_file() and not (server.folder / word).exists():
                 return str(Path(word).absolute())
         return word
@@ -128,7 +132,7 @@ def _words(command: str | Sequence[str], server: Server) -> list[str]:
 
 
 def _hand_over(node: LiveNode) -> None:
-    """What was written for a server belongs to its user, and outlasts a loss of power."""
+    """Give the server's initial files to its user, and sync them so that they survive a power loss."""
     for path in (node.server.folder, *node.server.folder.rglob("*")):
         if path.is_symlink():
             continue
@@ -136,21 +140,21 @@ def _hand_over(node: LiveNode) -> None:
             try:
                 shutil.chown(path, node.user)
             except LookupError:
-                raise UsageError(f"there is no user {node.user!r} on this machine; name one that there is") from None
+                raise UsageError(f"there is no user {node.user!r} on this machine; pass an existing user") from None
         if node.lose_unsynced and path.is_file():
             with path.open("rb") as file:
                 os.fsync(file)
 
 
-def _who_leads(leader: Callable[[Server], object], servers: Sequence[Server], patience_s: float) -> str:
-    """The first that says so; "" where none does in time. Each is asked again and again, since there may be an election."""
-    deadline = time.monotonic() + patience_s
-    asked = {server: in_background(leader, server) for server in servers}
+def _who_leads(leader: Callable[[Server], object], servers: Sequence[Server], timeout_s: float) -> str:
+    """Return the first server that claims to lead, or "" after the timeout. Polls, because an election may be running."""
+    deadline = time.monotonic() + timeout_s
+    queries = {server: in_background(leader, server) for server in servers}
     while time.monotonic() < deadline:
         time.sleep(0.05)
-        for server, answer in asked.items():
-            if answer.done():
-                if answer.exception() is None and answer.result():
+        for server, query in queries.items():
+            if query.done():
+                if query.exception() is None and query.result():
                     return server.name
-                asked[server] = in_background(leader, server)
+                queries[server] = in_background(leader, server)
     return ""

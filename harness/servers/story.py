@@ -1,4 +1,4 @@
-"""The story of an anomaly on servers: what the checker tells, then its operations among the faults, in the order of time."""
+"""Explains an anomaly on real servers: the checker's explanation, then a timeline of its operations and the faults."""
 
 from __future__ import annotations
 
@@ -14,27 +14,27 @@ from .run import DoneFault
 
 LINES_MAX: Final = 10
 FAULTS_TOLD: Final = 2
-"""So many faults are told in full; the history has all."""
+"""The number of faults that are shown in full. The history has all of them."""
 
 
 def story_with_faults(anomaly: Anomaly, faults: Sequence[DoneFault]) -> tuple[str, ...]:
-    """In ten lines at most."""
+    """Return the explanation with the timeline appended, in at most `LINES_MAX` lines."""
     lines = str(anomaly).splitlines()
     operations = sorted((each for each in anomaly.operations if each not in anomaly.beside), key=_time_ns)
     named = [each for each in operations if _call(each) in lines[0]]
     when = list(_in_time((named if len(named) > 1 else operations)[-2:], faults)) if operations and faults else []
     room = LINES_MAX - len(when)
     if len(lines) > room:
-        lines[room - 1 :] = [f"  and {len(lines) - room + 1} more lines, which `upheld check` tells of the history"]
+        lines[room - 1 :] = [f"  and {len(lines) - room + 1} more lines; run `upheld check` on the history to see them"]
     return (*lines, *when)
 
 
 def _in_time(operations: Sequence[Operation], faults: Sequence[DoneFault]) -> Iterator[str]:
-    """With the faults that were in force at or between them, or else the last one before."""
+    """Yield the operations in time order, with the faults that overlap them or else the last fault before them."""
     first_ns, last_ns = min(each.invoked_ns or 0 for each in operations), _time_ns(operations[-1])
     before = [done for done in faults if done.fired and done.begin_ns <= last_ns]
     if not before:
-        yield "No fault had struck by then."
+        yield "No fault had taken effect by then."
         return
     around = [done for done in before if done.end_ns >= first_ns] or before[-1:]
     lines = [(done.begin_ns, _told_fault(done)) for done in around[:FAULTS_TOLD]]
@@ -55,9 +55,9 @@ def _time_ns(operation: Operation) -> int:
 
 
 def _told_operation(operation: Operation) -> str:
-    ends = {Kind.OK: "is answered", Kind.FAIL: "is refused"}.get(operation.outcome, "is left open")
-    whose = f" by {operation.node}" if operation.node else ""
-    return f"{_call(operation)} {ends}{whose}"
+    outcome = {Kind.OK: "succeeds", Kind.FAIL: "fails"}.get(operation.outcome, "is indeterminate")
+    location = f" on {operation.node}" if operation.node else ""
+    return f"{_call(operation)} {outcome}{location}"
 
 
 def _told_fault(done: DoneFault) -> str:
@@ -67,7 +67,7 @@ def _told_fault(done: DoneFault) -> str:
 
 
 def fault_in_words(fault: Fault) -> str:
-    """`partition n1 | n2 n3 (one way)`."""
+    """Format a fault, as in `partition n1 | n2 n3 (one way)`."""
     hit = " | ".join(map(" ".join, fault.sides)) or " ".join(fault.cut or fault.nodes)
     how = [
         "one way" if fault.one_way else "",

@@ -1,8 +1,9 @@
-"""A program that runs one command, and ends all that the command has started when upheld says so, or is gone.
+"""A helper program that runs one command, and kills all its descendants when upheld asks for it or dies.
 
-It has a session of its own, so what kills upheld spares it, and it adopts orphans, so no daemon gets away. On standard input it
-gets its orders as a line of JSON; after that `k` means SIGKILL, and anything else, or the end, SIGTERM first. It answers
-with one line, why the command cannot be started or nothing, and exits with the status of the command when no process is left.
+It runs in its own session, so a signal that kills upheld does not reach it. It is a subreaper, so daemons cannot
+escape. It reads its request from standard input as one line of JSON. After that, `k` means SIGKILL, and any other byte
+or end of input means SIGTERM first. It replies with one line, which is empty or says why the command cannot be started.
+It exits with the command's status when no process is left.
 """
 
 from __future__ import annotations
@@ -26,43 +27,43 @@ PR_SET_CHILD_SUBREAPER: Final = 36
 
 
 def main() -> int:
-    """Start the command, and wait for its end or that of upheld."""
-    orders = json.loads(sys.stdin.buffer.readline())
+    """Start the command, and wait until it or upheld exits."""
+    request = json.loads(sys.stdin.buffer.readline())
     wakes, wake = os.pipe()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: os.write(wake, b"."))
     try:
-        child = _start(orders)
+        child = _start(request)
     except OSError as error:
-        _answer(f"{error.filename or orders['command'][0]}: {error.strerror}")
+        _answer(f"{error.filename or request['command'][0]}: {error.strerror}")
         return 127
     _answer("")
     reaper = threading.Thread(target=_reap, args=(child, wake))
     reaper.start()
     ready: list[int] = []
-    while not ready and os.getppid() == orders["parent"]:  # a fork of upheld may keep the input open
+    while not ready and os.getppid() == request["parent"]:  # a fork of upheld may keep the input open
         ready = select.select([0, wakes], [], [], 0.5)[0]
     if 0 not in ready or os.read(0, 1) != b"k":
         _signal_all(signal.SIGTERM, signal.SIGCONT)
-        reaper.join(orders["grace_s"])
+        reaper.join(request["grace_s"])
     while reaper.is_alive():
         _signal_all(signal.SIGKILL)
         reaper.join(0.05)
-    if orders["afterwards"]:
-        subprocess.run([word.replace("{pid}", str(child.pid)) for word in orders["afterwards"]], check=False)  # noqa: S603
+    if request["afterwards"]:
+        subprocess.run([word.replace("{pid}", str(child.pid)) for word in request["afterwards"]], check=False)  # noqa: S603
     return child.returncode if child.returncode >= 0 else 128 - child.returncode
 
 
-def _start(orders: dict[str, Any]) -> subprocess.Popen[bytes]:
+def _start(request: dict[str, Any]) -> subprocess.Popen[bytes]:
     prctl = ctypes.CDLL(None).prctl
     prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     who: dict[str, Any] = {}
-    if orders["user"]:
-        who = {"user": orders["user"], "group": pwd.getpwnam(orders["user"]).pw_gid, "extra_groups": []}
-    return subprocess.Popen(  # noqa: S603  # what the user asked for
-        orders["command"],
-        cwd=orders["folder"],
-        env=os.environ | orders["environment"],
+    if request["user"]:
+        who = {"user": request["user"], "group": pwd.getpwnam(request["user"]).pw_gid, "extra_groups": []}
+    return subprocess.Popen(  # noqa: S603  # noqa: S603  # the user's command
+        request["command"],
+        cwd=request["folder"],
+        env=os.environ | request["environment"],
         stdin=subprocess.DEVNULL,
         stdout=sys.stderr,
         start_new_session=True,

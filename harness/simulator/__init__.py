@@ -1,1 +1,1 @@
-"""The simulator: a world of virtual time with a network, machines, disks, clocks and clients, and one run of a plan in it."""
+"""The deterministic simulator: virtual time, a network, machines, disks, clocks and clients. See `run.run_plan`."""

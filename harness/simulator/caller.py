@@ -1,4 +1,4 @@
-"""A planned client: it performs its operations one after another, and is replaced whenever nobody knows how one ended."""
+"""A client session that performs its planned operations in order, with a new client after each indeterminate one."""
 
 from __future__ import annotations
 
@@ -18,28 +18,28 @@ from .front import Front, Visitor
 from .network import Network
 
 INVOKE, OK, INFO = Kind.INVOKE, Kind.OK, Kind.INFO
-"""Looking up a member of an enumeration costs as much as sending a message; here it is done once."""
+"""Bound once, because looking up an enum member costs as much as sending a message."""
 
 
 class UnderWay(msgspec.Struct, frozen=True):
-    """An operation that has begun; `hurt` says whether a fault was in force then."""
+    """An invoked operation. `during_fault` is whether a fault was active at its invocation."""
 
     action: str
     key: Value
-    hurt: bool
+    during_fault: bool
 
 
 class Caller(Session):
-    """A session of a history: a planned client through all its lives.
+    """One session of the history: a planned client across all its incarnations.
 
     Attributes:
-        life: the client that performs the present operation.
+        life: The incarnation that performs the current operation.
 
     Args:
-        front: the object that all clients share, if they do.
-        operations: its own, in the order of their times.
-        clients: how many there are.
-        finished: is told when none of them is left.
+        front: The object that all clients share, if any.
+        operations: This client's operations, in time order.
+        clients: The total number of clients.
+        finished: Called when this client has no operations left.
     """
 
     def __init__(
@@ -58,26 +58,25 @@ class Caller(Session):
         self._drops_late = network.kernel.variant.drops_late
         self._watched = False
         self._observed: dict[Any, Value] = {}
-        self.life: ClientLife | Visitor = self._born()
+        self.life: ClientLife | Visitor = self._new_incarnation()
 
     @property
     def process(self) -> int:
-        """Its process in the history; no two lives of any clients share one."""
+        """The process number in the history, which is unique to each incarnation of each client."""
         return self._number + (self._lives - 1) * self._clients
 
     @property
     def done(self) -> bool:
-        """Whether all its operations have ended."""
         return self._open is None and not self._operations
 
-    def _born(self) -> ClientLife | Visitor:
+    def _new_incarnation(self) -> ClientLife | Visitor:
         if self._front is None:
             return self._next_client()
         self._lives += 1
         return Visitor(self._front, self)
 
     def plan_next(self) -> None:
-        """The next operation begins when its time has come, and not before this client is free."""
+        """Schedule the next operation at its planned time, or now if that has passed."""
         if self._operations:
             self._kernel.at(max(self._kernel.now, self._operations[0].at_ns), self._begin)
 
@@ -89,7 +88,7 @@ class Caller(Session):
             and planned.at_ns < kernel.plan.phases.final_ns
             and kernel.now > kernel.plan.phases.quiet_ns
         ):
-            self._go_on()
+            self._advance()
             return
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
@@ -102,7 +101,7 @@ class Caller(Session):
         self.life.invoke(Invocation(action=planned.action, key=key, argument=argument, node=planned.node))
 
     def _expire(self, _: None, __: None) -> None:
-        """The deadline of some operation: of the present one, or of one that has long ended."""
+        """Handle a deadline, which may belong to an operation that has already completed."""
         self._watched = self._open is not None and self._kernel.now < self._deadline
         if self._watched:
             self._kernel.at(self._deadline, self._expire)
@@ -110,7 +109,6 @@ class Caller(Session):
             self._give_up("timeout")
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
-        """The client says that its operation has ended."""
         if self._open is None:
             return
         if outcome is INFO:
@@ -122,33 +120,32 @@ class Caller(Session):
         else:
             self._record(outcome, MISSING, node, error=result)
         self._open = None
-        self._go_on()
+        self._advance()
 
     def _observe(self, result: Value) -> None:
         assert self._open is not None
         if result is not None and not isinstance(result, bool):
             self._observed[identity(self._open.key)] = result
-        if self._open.hurt:
+        if self._open.during_fault:
             self._kernel.busy[self._open.action] += 1
 
     def _give_up(self, why: Value) -> None:
-        """Nobody knows how it ended: a new client goes on, with a process and an address of its own."""
+        """Record an indeterminate result and continue with a new client, which has its own process and address."""
         self._record(INFO, MISSING, None, error=why)
         self._open = None
         self._replace()
-        self._go_on()
+        self._advance()
 
     def _replace(self) -> None:
         self.life.end()
-        self.life = self._born()
+        self.life = self._new_incarnation()
 
-    def _go_on(self) -> None:
+    def _advance(self) -> None:
         self.plan_next()
         if not self._operations:
             self._finished()
 
     def failed(self, error: Exception) -> None:
-        """An exception in the client's code: a crash, and a finding."""
         self._crashed(self.address, error)
         if self._open is None:
             self._replace()
@@ -156,7 +153,6 @@ class Caller(Session):
             self._give_up("the client crashed")
 
     def retried(self, to: NodeId) -> None:
-        """The client has sent the same request once more."""
         if self._open is not None:
             self._record(INFO, self.process, to, by="retries")
 
@@ -178,7 +174,7 @@ class Caller(Session):
 
 
 def resolve(argument: Any, last: Value) -> Value:
-    """The argument, with what was observed last in the place of LAST."""
+    """Return `argument` with each `LAST` placeholder replaced by `last`."""
     if type(argument) in SCALARS:
         return freeze(argument)
     if isinstance(argument, Mapping):

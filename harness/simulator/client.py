@@ -1,4 +1,4 @@
-"""A session, and the clients that it has one after another: each lives from its making until it is given up."""
+"""Client incarnations, and the session that creates them one after another."""
 
 from __future__ import annotations
 
@@ -16,15 +16,15 @@ from .network import Network
 from .routes import Station
 
 KINDS: Final[Mapping[str, Kind]] = {kind.value: kind for kind in Kind}
-"""Looking up a member of an enumeration costs as much as sending a message; here it is done once."""
+"""A lookup table, because looking up an enum member costs as much as sending a message."""
 
 
 class ClientLife(Life, Station):
-    """One client, from its making until it is given up (see `routes.Station`); it has one address and one process.
+    """One incarnation of a client, with its own address and process (see `routes.Endpoint`).
 
     Attributes:
-        answering: whose message is being handled.
-        requests: the msg_ids that the present operation has sent.
+        answering: The sender of the message that is being handled.
+        requests: The message IDs that the current operation has sent.
     """
 
     def __init__(self, network: Network, session: Session, address: str) -> None:
@@ -38,7 +38,7 @@ class ClientLife(Life, Station):
         self._session = session
 
     def send(self, to: NodeId, message: Message, /) -> None:
-        """Send a message; the same request once more is a retry, which the history notes."""
+        """Send a message. Sending the same request again is recorded in the history as a retry."""
         if isinstance(message, Request) and not self.busy:
             if message.msg_id in self.requests:
                 self._session.retried(to)
@@ -46,43 +46,42 @@ class ClientLife(Life, Station):
         super().send(to, message)
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
-        """End the operation, if it is still open."""
+        """Complete the operation, if it is still pending."""
         if not self.busy:
             self._session.completed(KINDS.get(outcome) or Kind(outcome), freeze(result), self.answering)
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        """Nothing: a client has no disk."""
+        """Do nothing: a client has no disk."""
 
     def erase(self, key: Key, /) -> None:
-        """Nothing: a client has no disk."""
+        """Do nothing: a client has no disk."""
 
     def sync(self) -> None:
-        """Nothing: a client has no disk."""
+        """Do nothing: a client has no disk."""
 
     def invoke(self, invocation: Invocation) -> None:
-        """Begin an operation."""
         self.requests.clear()
         self.begin(invocation, self)
 
     def begin(self, invocation: Invocation, out: Any) -> None:
-        """Begin an operation that ends through this outbox: the own one, or that of a visit (`front.Visit`)."""
+        """Start an operation that completes through `out`: this incarnation, or a `front.FrontOutbox`."""
         try:
             self.code.on_invoke(invocation, out)
-        except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
-        """A message has arrived; who sent it has answered whatever it completes."""
+        """Handle a message. Any operation that it completes is attributed to its sender."""
         self.answering = sender
         super().receive(sender, message)
         self.answering = None
 
 
 class Session:
-    """Who goes on when a client has ended, with another one at an address of its own.
+    """A sequence of client incarnations, each with a new address.
 
     Attributes:
-        name: what plans call it.
+        name: The session's name in plans.
     """
 
     def __init__(self, network: Network, name: str, factory: ClientFactory | None, first: str = "") -> None:
@@ -92,28 +91,28 @@ class Session:
 
     @property
     def address(self) -> str:
-        """Where the present client has its messages sent."""
+        """The address of the current incarnation."""
         return self._first if self._lives == 1 else f"{self._first}.{self._lives}"
 
     def _next_client(self) -> ClientLife:
         self._lives += 1
-        assert self._factory is not None, "a plan that needs an operator was let through"
+        assert self._factory is not None, "check_plan must reject a plan that needs a missing operator"
         life = ClientLife(self._network, self, self.address)
         life.code = self._factory(self._kernel.context_of(life.address, life.clock))
         self._network.join(life)
         return life
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
-        """The client says that its operation has ended."""
+        """Handle the completion of the client's operation."""
 
     def retried(self, to: NodeId) -> None:
-        """The client has sent the same request once more."""
+        """Handle a retry of the client's request."""
 
     def failed(self, error: Exception) -> None:
-        """An exception in the client's code."""
+        """Handle an exception in the client's code."""
 
     def _crashed(self, who: str, error: Exception) -> str:
-        """That is a crash, and a finding; answers what and where."""
+        """Record the exception as a crash and a finding, and return its type and location."""
         why = self._kernel.find(who, error)
         self._kernel.note(who, "crash", (why,))
         return why

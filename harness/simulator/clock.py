@@ -1,4 +1,4 @@
-"""A node's clocks: virtual time, as far as faults let it be seen."""
+"""A node's clocks: virtual time, as distorted by skew and clock faults."""
 
 from __future__ import annotations
 
@@ -8,23 +8,23 @@ from typing import Final, TypeAlias
 from ..plan import ClockSkew
 
 EPOCH_NS: Final = 1_600_000_000_000_000_000
-"""What a wall clock without an offset shows when a run begins; far from zero, so that no offset makes it negative."""
+"""The wall clock reading at the start of a run. It is far from zero, so that no offset makes it negative."""
 
 MILLION: Final = 1_000_000
 
 Now: TypeAlias = Callable[[], int]
 Fired: TypeAlias = Callable[[str], None]
 Off: TypeAlias = Callable[[int], int]
-"""By how much a wall clock is off at this virtual time."""
+"""Returns the wall clock's offset at a given virtual time."""
 
 
 class NodeClock:
     """The wall clock and the monotonic clock of one node (see `impl.node.Clock`).
 
-    Both drift; only the wall clock is off, and jumps, and may go back.
+    Both drift. Only the wall clock has an offset and can jump, also backward.
 
     Attributes:
-        rate_ppm: how many nanoseconds it counts in a virtual millisecond.
+        rate_ppm: The nanoseconds that the clock counts per virtual millisecond.
     """
 
     def __init__(self, now: Now, skew: ClockSkew, fired: Fired) -> None:
@@ -36,13 +36,12 @@ class NodeClock:
         self._drifts_ppm: list[int] = []
 
     def monotonic_ns(self) -> int:
-        """Time since the run began, as far as this clock can tell."""
+        """Return the time since the start of the run, as measured by this clock."""
         if self.rate_ppm != self._base_ppm:
             self._fired("clock-drift")
         return self._count()
 
     def wall_ns(self) -> int:
-        """What the node believes the time to be."""
         reading = self.monotonic_ns() + self._offset_ns
         for kind, off in self._off:
             off_ns = off(self._now())
@@ -52,29 +51,28 @@ class NodeClock:
         return reading
 
     def lasts(self, delay_ns: int) -> int:
-        """How long, in virtual time, this clock takes to count that far."""
+        """Return the virtual time that this clock needs to count `delay_ns`."""
         if self.rate_ppm != self._base_ppm:
             self._fired("clock-drift")
         return delay_ns * MILLION // self.rate_ppm
 
     def put_off(self, kind: str, off: Off) -> Callable[[], None]:
-        """Let the wall clock be off, because of a fault of this kind; answers how to end that."""
+        """Add an offset to the wall clock for a fault of this kind, and return a function that removes it."""
         entry = (kind, off)
         self._off.append(entry)
         return lambda: self._off.remove(entry)
 
     def let_drift(self, rate_ppm: int) -> None:
-        """Run at this rate too, from now on: the rates of all faults in force are multiplied."""
+        """Add a drift. The rates of all active drifts are multiplied."""
         self._drifts_ppm.append(rate_ppm)
         self._change_rate()
 
     def end_drift(self, rate_ppm: int) -> None:
-        """Do not run at this rate any more."""
         self._drifts_ppm.remove(rate_ppm)
         self._change_rate()
 
     def _change_rate(self) -> None:
-        """The clocks do not jump, they only go on at another rate."""
+        """Recompute the rate without making the clocks jump."""
         self._counted, self._anchor = self._count(), self._now()
         rate = self._base_ppm
         for factor in self._drifts_ppm:

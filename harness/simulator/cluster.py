@@ -1,4 +1,4 @@
-"""The cluster: machines on a network, and the operator who changes who is a member. This is what faults are done to."""
+"""The simulated cluster that faults act on: machines, their network, and the operator that changes membership."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ from .node_life import Tally
 JoinOrLeave: TypeAlias = Literal["join", "leave"]
 
 AGAIN_NS: Final = 100 * MS
-"""After a change that was not answered ok, the operator waits for so long before it asks again."""
+"""The delay before the operator retries a membership change that did not succeed."""
 
 
 class MembershipChange(msgspec.Struct, frozen=True):
-    """A change that the operator is to make, and what is to be done when it has been made."""
+    """A requested membership change, and the callback to run when it succeeds."""
 
     action: JoinOrLeave
     node: NodeId
@@ -34,9 +34,9 @@ class MembershipChange(msgspec.Struct, frozen=True):
 
 
 class Operator(Session):
-    """Asks for each change until it is answered ok, or the plan ends; each time as a new client.
+    """Retries each membership change, with a new client each time, until it succeeds or the plan ends.
 
-    Its operations are events of the process "operator" in the history; the value is the node.
+    Its operations appear in the history under the process "operator", with the node as the value.
     """
 
     def __init__(self, network: Network) -> None:
@@ -46,7 +46,7 @@ class Operator(Session):
         self.life: ClientLife | None = None
 
     def ask(self, action: JoinOrLeave, node: NodeId, then: Callable[[], None] | None = None) -> None:
-        """Have a node join or leave, after all changes that were asked for before."""
+        """Queue a join or leave behind the changes already requested."""
         self._requests.append(MembershipChange(action, node, then))
         if len(self._requests) == 1:
             self._kernel.at(self._kernel.now, self._invoke)
@@ -64,7 +64,6 @@ class Operator(Session):
             self._ended(Kind.INFO, "timeout")
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
-        """The client says that the change was made, or was not, or that nobody knows."""
         if self._open:
             self._ended(outcome, result, node)
 
@@ -88,7 +87,7 @@ class Operator(Session):
             request.then()
 
     def failed(self, error: Exception) -> None:
-        """An exception in the client's code: a finding, and nobody knows what became of the change."""
+        """Record the exception as a finding. The outcome of the pending change is indeterminate."""
         why = self._crashed(self.name, error)
         if self._open:
             self._ended(Kind.INFO, why)
@@ -102,10 +101,9 @@ class Cluster:
     """All nodes of one run.
 
     Attributes:
-        kernel, network: what they stand on.
-        machines: of all nodes that there have been, by name.
-        tallies: of what faults wait for, by node and event.
-        operator: changes who is a member.
+        machines: The machine of every node that has existed, by name.
+        tallies: Counters for the events that faults wait for, by node and event.
+        operator: The client that changes membership.
     """
 
     def __init__(self, kernel: Kernel) -> None:
@@ -118,15 +116,15 @@ class Cluster:
 
     @property
     def present(self) -> tuple[str, ...]:
-        """All nodes that have not gone for ever."""
+        """The nodes that have not been permanently removed."""
         return tuple(name for name, machine in self.machines.items() if not machine.gone)
 
     def admit(self, name: str, disk: NodeDisk | None = None) -> None:
-        """Start a node that the run did not begin with, on an empty disk or on this one."""
+        """Start a new node, on `disk` or on an empty disk."""
         self._install(name, disk).boot()
 
     def hit_by(self, fault: Fault) -> list[Machine]:
-        """The machines of the nodes that a fault names."""
+        """Return the machines that the fault targets."""
         return [self.machines[name] for name in fault.nodes]
 
     def _install(self, name: str, disk: NodeDisk | None = None) -> Machine:
@@ -136,4 +134,4 @@ class Cluster:
 
 
 Action: TypeAlias = Callable[[Cluster, Fault], Undo]
-"""Does a fault to a cluster, and answers how to undo it. `nodes` are never empty there: nobody named means all."""
+"""Injects a fault and returns a function that undoes it. An empty `nodes` has already been expanded to all nodes."""

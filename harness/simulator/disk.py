@@ -1,4 +1,4 @@
-"""A node's disk: a map, what was written to it since the last sync, and what is damaged."""
+"""A node's disk: a durable key-value map, the writes since the last sync, and the damaged keys."""
 
 from __future__ import annotations
 
@@ -15,25 +15,25 @@ SCALARS = frozenset({type(None), bool, int, float, str})
 
 
 class Removed(Enum):
-    """Stands in the place of a value that was erased."""
+    """The tombstone for an erased value."""
 
     REMOVED = "removed"
 
 
 class DiskAsSeen(Protocol):
-    """A disk as the node that runs on it sees it: itself, or what a fault makes of it."""
+    """A disk as its node sees it: the disk itself, or a wrapper that a fault has installed."""
 
     @property
     def sync_ns(self) -> int:
-        """How long a sync takes."""
+        """The duration of a sync."""
         ...
 
     def store(self, key: Key, value: Any, /) -> None:
-        """Write; lost in a crash until `flush`."""
+        """Write a value. A crash before `flush` loses it."""
         ...
 
     def erase(self, key: Key, /) -> None:
-        """Remove; undone by a crash until `flush`."""
+        """Remove a key. A crash before `flush` restores it."""
         ...
 
     def flush(self) -> None:
@@ -42,10 +42,10 @@ class DiskAsSeen(Protocol):
 
 
 class NodeDisk:
-    """What outlives a crash, and what does not yet.
+    """A disk with durable contents and a buffer of unsynced writes.
 
     Attributes:
-        sync_ns: how long a sync takes.
+        sync_ns: The duration of a sync.
     """
 
     __slots__ = ("_damaged", "_durable", "_pending", "sync_ns")
@@ -58,19 +58,19 @@ class NodeDisk:
 
     @property
     def stored(self) -> Mapping[Key, Any]:
-        """What is durable, as a node that starts finds it; a copy."""
+        """A copy of the durable contents, as a starting node finds them."""
         return MappingProxyType(dict(self._durable))
 
     @property
     def damaged(self) -> frozenset[Key]:
-        """The keys whose value cannot be read any more."""
+        """The keys whose values are no longer readable."""
         return frozenset(self._damaged)
 
     def store(self, key: Key, value: Any, /) -> None:
-        """Write; lost in a crash until `flush`.
+        """Write a value. A crash before `flush` loses it.
 
         Raises:
-            UsageError: the value could change later, behind the disk's back.
+            UsageError: The value is mutable, so it could change after being written.
         """
         if value.__class__ not in SCALARS and not isinstance(value, Message):
             if not isinstance(value, (tuple, Mapping)):
@@ -79,23 +79,21 @@ class NodeDisk:
         self._pending.append((key, value))
 
     def erase(self, key: Key, /) -> None:
-        """Remove; undone by a crash until `flush`."""
         self._pending.append((key, Removed.REMOVED))
 
     def flush(self) -> None:
-        """Make all writes so far durable."""
         for key, value in self._pending:
             self._write(key, value)
         self._pending.clear()
 
     def crash(self) -> None:
-        """Lose what was not flushed."""
+        """Discard the unsynced writes."""
         self._pending.clear()
 
     def tear(self, rng: Rng) -> bool:
-        """Lose what was not flushed, but for a prefix of it, and damage the key that was being written.
+        """Simulate a torn write: persist a random prefix of the unsynced writes, and damage the key of the next one.
 
-        Answers whether that made a difference.
+        Return whether there were any unsynced writes.
         """
         survive = rng.below(len(self._pending) + 1)
         torn = bool(self._pending)
@@ -107,7 +105,7 @@ class NodeDisk:
         return torn
 
     def rot(self, rate: float, rng: Rng) -> bool:
-        """Damage each key with this probability; answers whether any was."""
+        """Damage each key with probability `rate`, and return whether any was damaged."""
         rotten = [key for key in self._durable if rng.random() < rate]
         for key in rotten:
             self._damage(key)
@@ -126,7 +124,7 @@ class NodeDisk:
 
 
 class RememberingDisk(NodeDisk):
-    """A disk that can be rolled back. It keeps what each change replaced, so a plan without rollbacks does not use it."""
+    """A disk that can be rolled back. It stores an undo log, so it is only used for plans with rollbacks."""
 
     __slots__ = ("_now", "_replaced")
 
@@ -136,7 +134,7 @@ class RememberingDisk(NodeDisk):
         self._replaced: list[tuple[int, Key, Any, bool]] = []
 
     def roll_back(self, to_ns: int) -> None:
-        """Be again as it was then, after whatever became durable at that time."""
+        """Restore the contents as of `to_ns`, including what became durable at exactly that time."""
         while self._replaced and self._replaced[-1][0] > to_ns:
             _, key, value, was_damaged = self._replaced.pop()
             super()._write(key, value)
@@ -157,7 +155,7 @@ class RememberingDisk(NodeDisk):
 
 
 def _frozen(value: Any) -> Any:
-    """A copy that nobody can change: messages inside stay what they are."""
+    """Return an immutable copy. Nested messages are not copied."""
     if isinstance(value, Message):
         return value
     if isinstance(value, tuple):

@@ -1,4 +1,4 @@
-"""A front that all clients share: one object between them and the machines, in one process of theirs."""
+"""A shared front end: one client object, in one process, that serves the operations of all clients."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ ADDRESS: Final = "front"
 
 
 class Front(Session):
-    """The process of the shared object. It stands where client c0 stands, and a partition that hits that one hits it.
+    """The process that holds the shared client object. For partitions it counts as client c0.
 
-    An exception in its code ends it, with its fields and all operations that are under way; a new one takes its place at
-    once. Operations end through the visit that they began with, and nobody can say for whom the object asks again.
+    An exception in its code ends it, along with its state and all pending operations, and a new one starts immediately.
+    Operations complete through their own outbox. Retries cannot be attributed to a client, so they are not recorded.
 
     Attributes:
-        life: the present one.
+        life: The current incarnation.
     """
 
     def __init__(self, network: Network) -> None:
@@ -28,32 +28,29 @@ class Front(Session):
         self.life = self._next_client()
 
     def failed(self, error: Exception) -> None:
-        """An exception in its code: a crash, and a finding."""
         self._crashed(self.address, error)
         self.life.end()
         self.life = self._next_client()
 
 
 class Visitor:
-    """A client that uses the shared front, until nobody knows how one of its operations ended; the front then goes on."""
+    """A client of the shared front. It is replaced after an indeterminate operation, while the front continues."""
 
     def __init__(self, front: Front, caller: Session) -> None:
         self._front, self.caller = front, caller
         self.present: Visit | None = None
 
     def invoke(self, invocation: Invocation) -> None:
-        """Begin an operation."""
         life = self._front.life
         self.present = Visit(self, life)
         life.begin(invocation, self.present)
 
     def end(self) -> None:
-        """The client is given up."""
         self.present = None
 
 
 class Visit:
-    """The outbox of one operation at a shared front: the front acts under its own address, and the client's part is the end."""
+    """The outbox of one operation at a shared front. Effects use the front's address; `complete` goes to the client."""
 
     def __init__(self, visitor: Visitor, life: ClientLife) -> None:
         self._visitor, self._life = visitor, life
@@ -62,7 +59,7 @@ class Visit:
         self.store, self.erase, self.sync = life.store, life.erase, life.sync
 
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
-        """End the operation, if it is still open."""
+        """Complete the operation, if it is still pending."""
         if self._life.alive and self._visitor.present is self:
             self._visitor.present = None
             self._visitor.caller.completed(KINDS.get(outcome) or Kind(outcome), freeze(result), self._life.answering)

@@ -1,7 +1,7 @@
-"""The kernel of a simulated world: one thread, one agenda, virtual time in integer nanoseconds, and what is told of it.
+"""The discrete-event core of the simulator: one thread, one event queue, and virtual time in integer nanoseconds.
 
-Whatever happens is an entry `(time, sequence, step, a, b)` of the agenda, and happens as `step(a, b)`. Simultaneous
-events happen in the order in which they were asked for. A handler takes no virtual time; disks and links do.
+Each event is an entry `(time, sequence, step, a, b)` in the queue, and runs as `step(a, b)`. Simultaneous events run in
+the order in which they were scheduled. Handlers take no virtual time; disks and links do.
 """
 
 from __future__ import annotations
@@ -28,29 +28,27 @@ Callback: TypeAlias = Callable[[Any, Any], None]
 Entry: TypeAlias = tuple[int, int, Callback, Any, Any]
 
 EVENTS_MAX: Final = 300_000
-"""After so many events a run is cut off, whatever its plan says; a run of some seconds has some thousands."""
+"""The maximum number of events in a run. A run of a few seconds has a few thousand."""
 
 BEFORE_ALL: Final = -1
-"""The place among simultaneous events of the one that ends the run."""
+"""The sequence number of the event that ends the run, which precedes all simultaneous events."""
 
 
 class Over(Exception):
-    """The run has ended; no error."""
+    """Raised to end the run normally."""
 
 
 class Kernel:
-    """What all parts of a world share.
+    """The state that all parts of a simulation share.
 
     Attributes:
-        plan, variant, settings: what is run.
-        members: the nodes that clients made from now on know of: those of the plan, those that the operator has taken in,
-            and not those that it has taken out.
-        now: virtual time.
-        agenda: what is still to happen, a heap.
-        sequence: gives the next place among simultaneous events.
-        full: whether messages and timers are noted, too.
-        in_force: how many faults are.
-        history, notes, findings, fired, busy, order, stopped: what a `run.Run` is made of.
+        members: The nodes that new clients know: the plan's nodes, adjusted for completed joins and leaves.
+        now: The virtual time.
+        agenda: The event queue, a heap.
+        sequence: Returns the next sequence number, which orders simultaneous events.
+        full: Whether the trace also records messages and timers.
+        in_force: The number of active faults.
+        history, notes, findings, fired, busy, order, stopped: The recorded results; see `run.Run`.
     """
 
     def __init__(
@@ -74,35 +72,35 @@ class Kernel:
     # --- time
 
     def at(self, time: int, step: Callback, a: Any = None, b: Any = None) -> None:
-        """Do `step(a, b)` at `time`; of two at the same time, the first one asked for goes first."""
+        """Schedule `step(a, b)` at `time`."""
         assert time >= self.now, f"cannot schedule at {time}: it is already {self.now}"
         heappush(self.agenda, (time, self.sequence(), step, a, b))
 
     def run(self) -> None:
-        """Let everything happen, until somebody stops the run."""
-        told = self.order.append
+        """Process events until the run is stopped or reaches the event limit."""
+        record = self.order.append
         events_max = self.plan.program.events_max if self.plan.program else EVENTS_MAX
         try:
             for time, sequence, step, a, b in map(heappop, repeat(self.agenda, events_max)):
                 self.now = time
-                told(time)
-                told(sequence)
+                record(time)
+                record(sequence)
                 step(a, b)
         except Over:
             return
         self.findings.append(
-            f"the run was cut off at {self.now} ns, after {events_max} events: do messages breed messages?"
+            f"the run was cut off at {self.now} ns, after {events_max} events: does each message cause more messages?"
         )
 
     def stop(self) -> None:
-        """Let the present event be the last."""
+        """End the run after the current event."""
         last: Entry = (self.now, BEFORE_ALL, _end, None, None)
         heappush(self.agenda, last)
 
-    # --- what is told
+    # --- recording
 
     def note(self, node: str, kind: str, facts: tuple[Value, ...]) -> None:
-        """Something has happened at a node."""
+        """Add a note to the trace, and stop the run if `watch` asks for it."""
         note = Note(self.now, node, kind, facts)
         self.notes.append(note)
         if self._watch is not None and self._watch(note):
@@ -110,20 +108,20 @@ class Kernel:
             self.stop()
 
     def transport(self, node: str, kind: str, *facts: Any) -> None:
-        """Something that only a full trace holds; no watching checker sees it."""
+        """Add a note that only a full trace has. `watch` does not see it."""
         self.notes.append(Note(self.now, node, kind, facts))
 
     def fire(self, kind: str) -> None:
-        """A fault of this kind has changed the fate of a message, a write, a clock reading or a node."""
+        """Count that a fault of this kind affected a message, a write, a clock reading or a node."""
         self.fired[kind] += 1
 
     def context_of(self, address: str, clock: Clock) -> Context:
-        """What a client or a service begins with: neither has a disk."""
+        """Return the context for a new client or service. Neither has a disk."""
         rng = SeededRng(stream(self.plan.seed, "dice", address))
         return Context(id=address, peers=self.members, clock=clock, dice=rng, settings=self.settings)
 
     def find(self, who: str, error: Exception) -> str:
-        """Code of a node or client has raised this, which is a finding; answers what and where, in a few words."""
+        """Record an exception in node or client code as a finding, and return its type and location."""
         what, where = type(error).__name__, place_of(error)
         self.findings.append(f"{who} at {self.now} ns: {what}: {error} ({where})")
         return f"{what} at {where}"
@@ -134,6 +132,6 @@ def _end(_: None, __: None) -> None:
 
 
 def place_of(error: Exception) -> str:
-    """`file.py:17`, where it was raised; without the folder, which differs from one machine to the next."""
+    """Return where `error` was raised, as `file.py:17`. The folder is omitted because it differs between machines."""
     frames = traceback.extract_tb(error.__traceback__)
     return f"{Path(frames[-1].filename).name}:{frames[-1].lineno}" if frames else "?"

@@ -1,8 +1,8 @@
-"""One life of a participant: its code, and the outbox that its handlers write into.
+"""One incarnation of a node or client: its code, and the outbox that its handlers write to.
 
-A life ends with a crash, or when a client is given up, and is inert from then on: later lines of a handler that is still
-running do nothing, and whatever arrives for it is dropped. `busy` is the one flag that the short ways look at: the life
-has ended, or (a node's) waits: for its disk, for the end of a pause, or because its machine is slow.
+An incarnation ends with a crash, or when a client is abandoned. After that it is inert: the remaining effects of a
+running handler are ignored, and incoming messages are dropped. The fast paths test only the flag `busy`. It is set if
+the incarnation has ended, or if a node is waiting for its disk, for the end of a pause, or for a slow machine.
 """
 
 from __future__ import annotations
@@ -24,13 +24,13 @@ NEVER: Final = -1
 
 
 class Timer:
-    """A timer of one life. It has at most one live entry on the agenda, whatever is done to it.
+    """A named timer of one incarnation. It has at most one live entry in the event queue.
 
     Attributes:
-        due: when it runs out, or NEVER.
-        sequence: the place among simultaneous events that it was given when it was set.
-        entry: the sequence of its live entry, or NEVER.
-        entry_due: when that entry surfaces.
+        due: The expiry time, or NEVER.
+        sequence: The sequence number that it received when it was set.
+        entry: The sequence number of its live entry, or NEVER.
+        entry_due: The time of that entry.
     """
 
     __slots__ = ("due", "entry", "entry_due", "name", "sequence")
@@ -41,14 +41,13 @@ class Timer:
 
 
 class Life:
-    """What nodes and clients have in common.
+    """The base class of node, client and service incarnations.
 
     Attributes:
-        address: its own.
-        code: the node or the client that lives.
-        alive: whether it has not ended.
-        busy: whether effects and inputs do not take place at once.
-        failed: is told of an exception in a handler, and ends this life.
+        code: The user's node or client object.
+        alive: False once the incarnation has ended.
+        busy: Whether effects and inputs are deferred or dropped.
+        failed: Called with an exception from a handler. It ends the incarnation.
     """
 
     def __init__(
@@ -63,13 +62,11 @@ class Life:
         self._timers: dict[str, Timer] = {}
 
     def end(self) -> None:
-        """Be inert from now on."""
         self.alive, self.busy = False, True
 
-    # --- what a handler may write (see `impl.node.Outbox`)
+    # --- effects (see `impl.node.Outbox`)
 
     def send(self, to: NodeId, message: Message, /) -> None:
-        """Send a message."""
         if self.busy:
             self._postpone(self.send, to, message)
             return
@@ -80,20 +77,22 @@ class Life:
         if message.__class__ not in CHECKED:
             require_immutable(message.__class__)
         route.sent += 1
-        luck = route.draw(64)
+        bits = route.draw(64)
         if route.plain:
-            arrival = self.kernel.now + route.delays[luck & DELAY_BITS]
+            arrival = self.kernel.now + route.delays[bits & DELAY_BITS]
             heappush(self._agenda, (arrival, self._sequence(), route.receiver.receive, self.address, message))
         else:
-            self._network.carry(route, luck, message)
+            self._network.carry(route, bits, message)
 
     def set_timer(self, name: str, delay_ns: int, /) -> None:
-        """Call `on_timer(name)` after this long by the own clock."""
+        """Call `on_timer(name)` after `delay_ns`, as measured by the node's own clock."""
         if self.busy:
             self._postpone(self.set_timer, name, delay_ns)
             return
         if delay_ns.__class__ is not int or delay_ns < 0:
-            raise UsageError(f"{self.address} sets timer {name!r} to {delay_ns!r}; a delay is an int, and not negative")
+            raise UsageError(
+                f"{self.address} sets timer {name!r} to {delay_ns!r}; the delay must be a non-negative int"
+            )
         try:
             timer = self._timers[name]
         except KeyError:
@@ -105,14 +104,13 @@ class Life:
             self._enter(timer)
 
     def cancel_timer(self, name: str, /) -> None:
-        """Forget the timer of that name."""
         if self.busy:
             self._postpone(self.cancel_timer, name)
         elif name in self._timers:
             self._timers[name].due = NEVER
 
     def note(self, kind: str, /, *facts: Value) -> None:
-        """Tell the trace."""
+        """Add a note to the trace."""
         if self.busy:
             self._postpone(self.note, kind, *facts)
             return
@@ -122,7 +120,7 @@ class Life:
                 break
         self.kernel.note(self.address, kind, facts)
 
-    # --- what comes in
+    # --- inputs
 
     def start(self, _: None = None, __: None = None) -> None:
         """Run `on_start`."""
@@ -131,21 +129,20 @@ class Life:
             return
         try:
             self.code.on_start(self)
-        except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
-        """A message has arrived."""
         if self.busy:
             self.wait(self.receive, sender, message)
             return
         try:
             self.code.on_message(sender, message, self)
-        except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
     def _surface(self, timer: Timer, entry: int) -> None:
-        """A timer's entry has come up: it runs out, unless it was cancelled or set anew since."""
+        """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""
         if entry != timer.entry:
             return
         timer.entry = NEVER
@@ -166,28 +163,28 @@ class Life:
         self.ring(timer.name)
 
     def ring(self, name: str) -> None:
-        """A timer has run out."""
+        """Run `on_timer`."""
         if self.kernel.full:
             self.kernel.transport(self.address, "timer", name)
         try:
             self.code.on_timer(name, self)
-        except Exception as error:  # noqa: BLE001  # whatever a handler raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
-    # --- within
+    # --- internals
 
     def _enter(self, timer: Timer) -> None:
         timer.entry, timer.entry_due = timer.sequence, timer.due
         heappush(self._agenda, (timer.due, timer.sequence, self._surface, timer, timer.sequence))
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
-        """Take in this input later, if this life goes on; a life that has ended does nothing."""
+        """Defer an input while `busy` is set. The base class drops it, because it is only busy after it has ended."""
 
     def _postpone(self, step: Callable[..., None], *arguments: Any) -> None:
-        """Do this effect later, likewise."""
+        """Defer an effect while `busy` is set. The base class drops it."""
 
     def _raised(self, error: Exception) -> None:
-        """A handler has raised: misuse and a lack of memory end the run, anything else ends this life."""
+        """Handle an exception from a handler. Misuse and MemoryError end the run; others end the incarnation."""
         if isinstance(error, UpheldError | MemoryError):
             raise error
         if self.alive:

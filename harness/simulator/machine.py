@@ -1,4 +1,4 @@
-"""A node's machine: what stays when the node crashes."""
+"""A node's machine: the state that survives a crash of the node."""
 
 from __future__ import annotations
 
@@ -18,25 +18,24 @@ from .routes import Station
 DiskChange: TypeAlias = Callable[[DiskAsSeen], DiskAsSeen]
 Hook: TypeAlias = Callable[[], object]
 Undo: TypeAlias = Callable[[], object]
-"""How to undo what was just done."""
+"""A function that undoes a fault."""
 
 
 class Machine(Station):
-    """Where a node lives, again and again (see `routes.Station`).
+    """Hosts the successive incarnations of one node (see `routes.Endpoint`).
 
     Args:
-        tallies: of what faults wait for, by node and event.
-        disk: one that another machine had; None: an empty one.
+        tallies: Counters for the events that faults wait for, by node and event.
+        disk: A disk taken from another machine, or None for an empty one.
 
     Attributes:
-        kernel: of the world that it is part of.
-        life: the present life of the node, or its last.
-        disk: what it really holds.
-        torn: how many faults are in force by which a crash leaves a torn write.
-        work_ns: how long each input keeps the node busy.
-        at_start: what faults do whenever the node starts, before it reads its disk.
-        gone: whether no node will ever live here again.
-        down_by: the kind of fault that has stopped the node until it ends, or "".
+        life: The current or last incarnation.
+        disk: The underlying disk, without the wrappers of active faults.
+        torn: The number of active faults that make a crash leave a torn write.
+        work_ns: The processing time of each input.
+        at_start: Fault hooks that run on each start, before the node reads its disk.
+        gone: Whether the node has been permanently removed.
+        down_by: The kind of fault that keeps the node down until it ends, or "".
     """
 
     life: NodeLife
@@ -64,11 +63,11 @@ class Machine(Station):
         self._pauses = 0
         self._tears = SeededRng(stream(plan.seed, "torn", name))
         self._lives = 0
-        self._be_born()
+        self._new_incarnation()
 
-    # --- lives
+    # --- incarnations
 
-    def _be_born(self) -> None:
+    def _new_incarnation(self) -> None:
         self.life = NodeLife(self._network, self, self.clock, self.disk_as_seen, self.failed)
         for _ in range(self._pauses):
             self.life.hold()
@@ -78,7 +77,7 @@ class Machine(Station):
         self.receive = self.life.receive
 
     def boot(self) -> None:
-        """Make the node from what is on its disk, and let it start."""
+        """Create the node from the contents of its disk, and schedule its start."""
         kernel = self.kernel
         self._lives += 1
         kernel.note(self.name, "start" if self._lives == 1 else "restart", ())
@@ -97,14 +96,14 @@ class Machine(Station):
         )
         try:
             self.life.code = kernel.variant.nodes(context)
-        except Exception as error:  # noqa: BLE001  # whatever a factory raises is a finding
+        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a factory is a finding
             self.failed(error)
             return
-        self._burden()
+        self._apply_slowdown()
         kernel.at(kernel.now, self.life.start, None, None)
 
     def crash(self, why: str = "fault") -> bool:
-        """Lose memory and unsynced writes; answers whether there was a node to crash."""
+        """Discard the node's memory and unsynced writes. Return False if it was already down."""
         if not self.life.alive:
             return False
         self.life.end()
@@ -118,38 +117,38 @@ class Machine(Station):
         return True
 
     def restart(self) -> bool:
-        """Start again after a crash; answers whether that was needed, and possible."""
+        """Restart the node if it is down and has not been removed, and return whether it was restarted."""
         if self.life.alive or self.gone:
             return False
         self.down_by = ""
-        self._be_born()
+        self._new_incarnation()
         self.boot()
         return True
 
     def stop(self, fault: str) -> None:
-        """Crash, because of a fault of this kind, and stay down until it ends, or something else starts the node."""
+        """Crash the node because of this kind of fault. It stays down until the fault ends or something restarts it."""
         if self.crash(fault):
             self.down_by = fault
             self.kernel.fire(fault)
 
     def recover(self, fault: str) -> None:
-        """Start again what a fault of this kind has stopped."""
+        """Restart the node if this kind of fault stopped it."""
         if self.down_by == fault:
             self.restart()
 
     def retire(self, why: str) -> None:
-        """Stop for ever."""
+        """Stop the node permanently."""
         self.crash(why)
         self.gone = True
 
     def failed(self, error: Exception) -> None:
-        """An exception in the node's code is a crash, and a finding."""
+        """Record an exception in the node's code as a finding, and crash the node."""
         self.crash(self.kernel.find(self.name, error))
 
-    # --- what faults change
+    # --- faults
 
     def pause(self) -> Undo:
-        """Handle nothing, in this life or the next, until that is undone."""
+        """Pause the node until undone, even across a restart."""
         self._pauses += 1
         self.life.hold()
         if self._host:
@@ -163,23 +162,23 @@ class Machine(Station):
         self.life.release("pause")
 
     def tear(self) -> Undo:
-        """Let crashes leave torn writes."""
+        """Make crashes leave torn writes."""
         self.torn += 1
         return lambda: setattr(self, "torn", self.torn - 1)
 
     def slow_down(self, by_ns: int) -> Undo:
-        """Let each input keep the node busy for so much longer."""
+        """Add `by_ns` to the processing time of each input."""
         self.work_ns += by_ns
-        self._burden()
+        self._apply_slowdown()
         return lambda: self.slow_down(-by_ns)
 
-    def _burden(self) -> None:
+    def _apply_slowdown(self) -> None:
         self.life.work_ns = self.work_ns
         if self.work_ns and not isinstance(self.life.code, Slowed):
             self.life.code = Slowed(self.life.code)
 
     def let_drift(self, rate_ppm: int) -> Undo:
-        """Let the clocks run at another rate, and with them the timers."""
+        """Change the rate of the clocks, and of the running timers."""
         self._retimed(self.clock.let_drift, rate_ppm)
         return lambda: self._retimed(self.clock.end_drift, rate_ppm)
 
@@ -193,14 +192,14 @@ class Machine(Station):
 
     @property
     def disk_as_seen(self) -> DiskAsSeen:
-        """The disk as the node sees it, with all changes in force."""
+        """The disk as the node sees it, with the wrappers of all active faults."""
         seen: DiskAsSeen = self.disk
         for change in self._changes:
             seen = change(seen)
         return seen
 
     def change_disk(self, change: DiskChange) -> Undo:
-        """Let the node see its disk like that from now on; answers how to undo it."""
+        """Wrap the disk with `change`, and return a function that removes the wrapper."""
         self._changes.append(change)
         self.life.disk = self.disk_as_seen
 
@@ -211,13 +210,13 @@ class Machine(Station):
         return undo
 
     def wipe(self) -> None:
-        """Put an empty disk in the place of this one; the node must be down."""
+        """Replace the disk with an empty one. The node must be down."""
         self.disk = self._empty_disk()
         if self._host:
             self._host.wipe(self.name)
 
     def roll_back(self, to_ns: int) -> None:
-        """Let the disk be again as it was then; the node must be down, and the plan have rollbacks."""
+        """Restore the disk as of `to_ns`. The node must be down, and the plan must have a rollback."""
         assert isinstance(self.disk, RememberingDisk), "the plan has no rollback"
         self.disk.roll_back(to_ns)
 

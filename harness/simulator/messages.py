@@ -1,4 +1,4 @@
-"""Messages go by reference, so their classes must be immutable all the way down; that is checked once per class."""
+"""Checks, once per class, that messages are deeply immutable. The simulator passes them by reference."""
 
 from __future__ import annotations
 
@@ -20,35 +20,35 @@ IMMUTABLE: Final = (NoneType, bool, int, float, str, bytes)
 
 
 def require_immutable(message: type[Any]) -> None:
-    """Check a class of messages, unless that was done before.
+    """Check that a message class is deeply immutable. The result is cached.
 
     Raises:
-        UsageError: it is no message, or not frozen, or a field's type can be changed in place; the text names the field.
+        UsageError: The class is not a frozen message, or has a field of a mutable type.
     """
     if message in CHECKED:
         return
     if not (isinstance(message, type) and issubclass(message, Message)):
-        raise UsageError(f"{getattr(message, '__name__', message)} is no message; derive it from impl.node.Message")
+        raise UsageError(f"{getattr(message, '__name__', message)} is not a message; derive it from impl.node.Message")
     _require_frozen(message, ())
     CHECKED.add(message)
 
 
 def _require_frozen(struct: type[msgspec.Struct], within: tuple[type, ...]) -> None:
     if not struct.__struct_config__.frozen:
-        raise UsageError(f"{struct.__name__} can be changed in place; declare it with frozen=True")
+        raise UsageError(f"{struct.__name__} is mutable; declare it with frozen=True")
     fields = typing.get_type_hints(struct, localns={"Mapping": Mapping})
     for name in struct.__struct_fields__:
         culprit = _mutable(fields[name], (*within, struct))
         if culprit is not None:
             raise UsageError(
-                f"{struct.__name__}.{name} can be changed in place ({culprit}), and the receiver gets the sender's own "
+                f"{struct.__name__}.{name} is mutable ({culprit}), and the receiver gets the sender's own "
                 "object. Use scalars, tuples, frozensets and frozen structs"
             )
 
 
 def _mutable(hint: Any, within: tuple[type, ...]) -> str | None:
-    """The part of a type that can be changed in place, if there is one."""
-    if isinstance(hint, ForwardRef):  # a recursive alias: its other alternatives are looked at where it began
+    """Return the name of a mutable part of the type `hint`, or None."""
+    if isinstance(hint, ForwardRef):  # a recursive alias; its other members were checked at the top level
         return None
     origin, arguments = typing.get_origin(hint), typing.get_args(hint)
     if origin in {Union, UnionType, tuple, frozenset, Mapping}:

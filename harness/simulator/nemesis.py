@@ -1,4 +1,4 @@
-"""The nemesis: begins the faults of a plan, ends them, and heals what they have done."""
+"""The nemesis: starts and ends the faults of a plan, and heals the cluster."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from .machine import Undo
 
 
 class Nemesis:
-    """All faults of a run.
+    """Injects all faults of a run.
 
     Args:
-        cluster: what they are done to.
-        actions: how each kind is done.
+        cluster: The cluster to inject them into.
+        actions: The implementation of each kind of fault.
 
     Attributes:
-        began_ns: when faults began, by their places in the plan.
+        began_ns: The start time of each fault, by its index in the plan.
     """
 
     def __init__(self, cluster: Cluster, actions: Mapping[str, Action]) -> None:
@@ -37,25 +37,25 @@ class Nemesis:
                 tally.await_time(fault.on.k, partial(self._begin_at, number, fault))
 
     def prepare(self) -> None:
-        """Put the faults that go by time on the agenda."""
+        """Schedule the faults that have a start time."""
         plan = self._kernel.plan
         for number, fault in enumerate(plan.faults):
             if fault.at_ns is not None and fault.at_ns < plan.phases.heal_ns:
                 self._kernel.at(fault.at_ns, self._begin, number, fault)
 
     def _begin_at(self, number: int, fault: Fault, node: str) -> None:
-        """What a fault waited for has happened at this node, which it hits if it names no other."""
+        """Start a fault whose trigger occurred at `node`. If the fault names no nodes, it targets that one."""
         self._begin(number, fault if fault.nodes else msgspec.structs.replace(fault, nodes=(node,)))
 
     def _begin(self, number: int, fault: Fault) -> None:
-        """A fault begins, unless all has healed, or whom it is to hit is not there."""
+        """Start a fault, unless the cluster has healed or the targets no longer exist."""
         if self._healed:
             return
         hit = self._resolved(fault)
         if hit is None:
             return
         self.began_ns[number] = self._kernel.now
-        self._tell(hit.fault, whom(hit))
+        self._record(hit.fault, whom(hit))
         self._kernel.in_force += 1
         self._undo[number] = hit, self._actions[hit.fault](self._cluster, hit)
         if hit.undo_after_ns is not None:
@@ -68,15 +68,15 @@ class Nemesis:
         fault, undo = found
         self._kernel.in_force -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
-            self._tell(f"undo-{fault.fault}", whom(fault))
+            self._record(f"undo-{fault.fault}", whom(fault))
         undo()
 
     def heal(self) -> None:
-        """All faults end, and all nodes run, but for those that the plan forsakes."""
+        """End all faults and restart all nodes, except those that the plan crashes permanently."""
         self._healed = True
         forsaken, machines = self._kernel.plan.forsaken, self._cluster.machines
         if forsaken:
-            self._tell("forsake", forsaken)
+            self._record("forsake", forsaken)
         for name in forsaken:
             if name in machines:
                 machines[name].retire("forsaken")
@@ -85,11 +85,11 @@ class Nemesis:
         for machine in machines.values():
             machine.restart()
 
-    def _tell(self, action: str, value: tuple[Value, ...]) -> None:
+    def _record(self, action: str, value: tuple[Value, ...]) -> None:
         self._kernel.history.add("nemesis", Kind.INFO, action, value=value, time=self._kernel.now)
 
     def _resolved(self, fault: Fault) -> Fault | None:
-        """With names in the place of "leader", and of nobody, which means all nodes; None when no such node is there."""
+        """Resolve "leader" and expand no nodes to all. Return None if none of the targets exists."""
         present = self._cluster.present
         nodes: tuple[str, ...] = ()
         if "nodes" in FAULTS[fault.fault].reads:
@@ -102,12 +102,12 @@ class Nemesis:
         return tuple(self._leader() if name == LEADER else name for name in names)
 
     def _leader(self) -> str:
-        """Whoever of those present led last, or the first node."""
+        """Return the existing node that most recently became leader, or else the first node."""
         present = self._cluster.present
         led = (note.node for note in reversed(self._kernel.notes) if note.kind == "leads" and note.node in present)
         return next(led, (*present, *self._kernel.plan.node_ids)[0])
 
 
 def whom(fault: Fault) -> tuple[Value, ...]:
-    """Whom a fault hits, as the history tells it: the sides or links of a partition, the nodes, or who joins."""
+    """Return a fault's targets for the history: the sides or links of a partition, the nodes, or the joining node."""
     return fault.sides or fault.cut or fault.nodes or ((fault.joins,) if fault.joins else ())

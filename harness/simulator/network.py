@@ -1,13 +1,13 @@
-"""The network: what becomes of each message on its way.
+"""The simulated network: decides whether and when each message arrives.
 
-A link has one stream, drawn once per message whatever faults act, so the 17th message of a link has the same luck in every
-variation of a plan. A link that nothing hits is `plain`, and its messages take the short way in `life.Life.send`; all
-others come through `Network.carry`, where each rule in force may change their fate. A message gets a record of its own
-(`routes.InFlight`) only when more than loss and delay hits it, or somebody has to be told of it. In the order of their
-turns, rules that delay come last: when one of them is met, no record is needed any more.
+Each link has its own random stream, with one draw per message regardless of faults, so the 17th message of a link gets
+the same bits in every variation of a plan. A link without rules is `plain`, and its messages take the fast path in
+`Incarnation.send`. All others go through `Network.carry`, where each active rule may affect them. A message gets a
+record (`routes.InFlight`) only if a rule other than loss or delay applies, or if it must be traced or watched. Delay
+rules run last, so once one is reached, no record is needed.
 
-A message whose fate the plan has fixed (`plan.deliveries`) stands beside its link: no rule acts on it, it takes nobody's
-place, waits behind nobody, and nobody waits behind it, even where the link keeps the order of sending.
+A message that `plan.deliveries` fixes bypasses its link: no rule applies, it uses no queue capacity, and it is not
+ordered with other messages, even on a FIFO link.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ LOSE, DELAY = Turn.LOSE, Turn.DELAY
 
 
 class Network:
-    """All routes, and the rules that are in force."""
+    """All routes and active rules."""
 
     def __init__(self, kernel: Kernel) -> None:
         self.kernel = kernel
@@ -43,23 +43,23 @@ class Network:
 
     @property
     def messages(self) -> int:
-        """How many were sent."""
+        """The number of messages sent."""
         return sum(route.sent for route in self._routes.values())
 
     def join(self, station: Station) -> None:
-        """Give it its address."""
+        """Register an endpoint under its address."""
         self._stations[station.address] = station
 
     def route(self, sender: Station, to: str) -> Route:
-        """The route from one to the other.
+        """Return the route from `sender` to the address `to`.
 
         Raises:
-            LookupError: nobody has that address.
+            LookupError: The address does not exist.
         """
         found = self._routes.get((sender.address, to))
         if found is None:
             if to not in self._stations:
-                raise LookupError(f"{sender.address} sends to {to!r}, and nobody has that address")
+                raise LookupError(f"{sender.address} sends to unknown address {to!r}")
             found = self._routes[sender.address, to] = self._opened(sender, self._stations[to])
         return found
 
@@ -87,7 +87,7 @@ class Network:
     # --- rules
 
     def put_in_force(self, rule: Rule) -> Callable[[], None]:
-        """Put a rule in force; answers how to end it."""
+        """Activate a rule, and return a function that deactivates it."""
         self._rules.append(rule)
         self._apply_where_hit(rule)
         return lambda: self._end(rule)
@@ -111,20 +111,20 @@ class Network:
 
     # --- messages
 
-    def carry(self, route: Route, luck: int, message: Message) -> None:
-        """Decide the fate of a message that was just sent along a route which is not plain.
+    def carry(self, route: Route, bits: int, message: Message) -> None:
+        """Apply the rules to a message on a route that is not plain.
 
-        Here and now, unless more than loss and delay hits it, or somebody has to be told of it.
+        Loss and delay are handled inline. Any other rule, tracing or watching takes the slow path.
         """
         if not route.is_simple:
-            self._send(route, luck, message)
+            self._send(route, bits, message)
             return
         now, fired = self.kernel.now, self.kernel.fired
-        arrival = now + route.delays[luck & DELAY_BITS]
+        arrival = now + route.delays[bits & DELAY_BITS]
         for rule in route.rules:
-            if luck >> rule.shift & rule.mask < rule.limit:
+            if bits >> rule.shift & rule.mask < rule.limit:
                 if rule.turn is DELAY:
-                    late_ns = rule.late_ns(luck)
+                    late_ns = rule.late_ns(bits)
                     arrival += late_ns
                     if late_ns and arrival > now + route.floor_ns(now):
                         fired[rule.kind] += 1
@@ -132,16 +132,16 @@ class Network:
                     fired[rule.kind] += 1
                     return
                 else:
-                    self._send(route, luck, message)
+                    self._send(route, bits, message)
                     return
         if route.fifo:
             arrival = route.in_order(arrival)
         heappush(self._agenda, (arrival, self._sequence(), route.receiver.receive, route.sender.address, message))
 
-    def _send(self, route: Route, luck: int, message: Message) -> None:
-        """Decide its fate with a record of its own."""
+    def _send(self, route: Route, bits: int, message: Message) -> None:
+        """Take the slow path, with an `InFlight` record."""
         self._message_ids += 1
-        flight = InFlight(route, route.sent, route.receiver.life, luck, message, self._message_ids)
+        flight = InFlight(route, route.sent, route.receiver.life, bits, message, self._message_ids)
         if self.kernel.full:
             kind = message.__struct_config__.tag
             body = freeze(msgspec.to_builtins(message, enc_hook=dict))
@@ -149,18 +149,18 @@ class Network:
         self.decide(flight)
 
     def decide(self, flight: InFlight) -> None:
-        """Decide the fate of a message that was just sent, or of one that nobody holds any more."""
-        route, luck = flight.route, flight.luck
+        """Apply the rules to a message that was just sent or was released by a partition."""
+        route, bits = flight.route, flight.luck
         delivery = route.deliveries.get(flight.number)
         if delivery is not None:
             self._as_planned(flight, delivery)
             return
-        flight.delays = [route.delays[luck & DELAY_BITS]]
+        flight.delays = [route.delays[bits & DELAY_BITS]]
         flight.is_held, flight.lines, flight.waits = False, (), None
         if route.fifo:
             flight.floor_ns = route.floor_ns(self.kernel.now)
         for rule in route.rules:
-            if luck >> rule.shift & rule.mask < rule.limit and rule.change(flight):
+            if bits >> rule.shift & rule.mask < rule.limit and rule.change(flight):
                 self.kernel.fired[rule.kind] += 1
                 if flight.why:
                     self._dropped(flight, flight.why)
@@ -179,7 +179,7 @@ class Network:
             self._under_way(flight, self.kernel.now + delay)
 
     def go_on(self, flight: InFlight) -> None:
-        """Let a message queue for the next line that it has to pass, or be under way."""
+        """Pass the message to its next bandwidth queue, or schedule its arrival if none is left."""
         if flight.lines:
             line, *rest = flight.lines
             flight.lines = tuple(rest)
@@ -201,14 +201,13 @@ class Network:
             self.deliver(flight)
 
     def deliver(self, flight: InFlight) -> None:
-        """Let a message be received."""
         if self.kernel.full:
             self._arrived(flight)
         flight.receiver.receive(flight.route.sender.address, flight.message)
         for rule in flight.route.watchers:
             rule.arrived(flight)
 
-    # --- what a full trace tells
+    # --- notes for a full trace
 
     def _arrived(self, flight: InFlight) -> None:
         if flight.receiver.alive:

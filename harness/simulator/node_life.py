@@ -1,6 +1,6 @@
-"""One life of a node: what its handlers do takes its turn, while the disk is busy or the machine pauses or is slow.
+"""One incarnation of a node. Its effects and inputs are queued during a sync, a pause or slow processing.
 
-What happens in it can be counted, for faults that wait for the k-th time of something.
+Its events can be counted, for faults that trigger on the k-th occurrence of an event.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from .routes import Station
 
 INPUTS: Final = {"message": "receive", "timer": "ring"}
 EFFECTS: Final = ("send", "set_timer", "cancel_timer", "store", "erase", "sync", "note")
-"""What can be counted: inputs by the methods that handle them, and effects."""
+"""The events that can be counted: inputs, with the methods that handle them, and effects."""
 
 
 class NodeLife(Life):
-    """From one start of a machine to its next crash.
+    """A node from one start to the next crash.
 
     Attributes:
-        disk: as this node sees it: the machine's, or what faults have made of that.
-        work_ns: how long each input keeps it busy.
+        disk: The disk as the node sees it, with the wrappers of active faults.
+        work_ns: The processing time of each input.
     """
 
     def __init__(
@@ -45,21 +45,19 @@ class NodeLife(Life):
         self._inputs: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        """Write to the disk."""
         if self.busy:
             self._postpone(self.store, key, value)
         else:
             self.disk.store(key, value)
 
     def erase(self, key: Key, /) -> None:
-        """Remove from the disk."""
         if self.busy:
             self._postpone(self.erase, key)
         else:
             self.disk.erase(key)
 
     def sync(self) -> None:
-        """Make all writes so far durable, and wait for it."""
+        """Make all writes so far durable. Later effects wait until the sync completes."""
         if self.busy:
             self._postpone(self.sync)
             return
@@ -67,7 +65,7 @@ class NodeLife(Life):
         self.kernel.at(self.kernel.now + self.disk.sync_ns, self._synced, None, None)
 
     def _synced(self, _: None, __: None) -> None:
-        """The disk is done, whether or not the node can hear of it yet."""
+        """Complete the sync, even if the node is paused."""
         if self.alive:
             self.disk.flush()
             self.release()
@@ -75,14 +73,14 @@ class NodeLife(Life):
     # --- waiting
 
     def hold(self) -> None:
-        """Let effects and inputs wait, for one reason more."""
+        """Defer effects and inputs until the matching `release`. Holds nest."""
         self._holds += 1
         self.busy = True
 
     def release(self, fault: str = "") -> None:
-        """One reason is gone; after the last, go on with what waited, effects of the old handler first.
+        """Release one hold. After the last one, run the deferred effects and then the deferred inputs.
 
-        If it was a fault for which something waited, that has fired.
+        If the hold belonged to `fault` and anything was deferred, the fault counts as fired.
         """
         if not self.alive:
             return
@@ -96,16 +94,16 @@ class NodeLife(Life):
             step, arguments = (self._effects or self._inputs).popleft()
             try:
                 step(*arguments)
-            except Exception as error:  # noqa: BLE001  # it would have been raised in the handler
+            except Exception as error:  # noqa: BLE001  # noqa: BLE001  # treated as an exception in the handler
                 self._raised(error)
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
-        """Take in this input after those that wait already."""
+        """Defer an input, after those already deferred."""
         if self.alive:
             self._inputs.append((step, arguments))
 
     def wait_first(self, step: Callable[..., None], *arguments: Any) -> None:
-        """Take in this input before those that wait already: its turn had come."""
+        """Defer an input that was already due, ahead of the others."""
         if self.alive:
             self._inputs.appendleft((step, arguments))
 
@@ -114,7 +112,7 @@ class NodeLife(Life):
             self._effects.append((step, arguments))
 
     def retime(self, old_ppm: int, new_ppm: int) -> None:
-        """The clock runs at another rate from now on: so do the timers that it still counts."""
+        """Rescale the running timers after a change of the clock rate."""
         now = self.kernel.now
         for timer in self._timers.values():
             if timer.due > now:
@@ -125,23 +123,20 @@ class NodeLife(Life):
 
 
 class Slowed:
-    """A node's code on a slow machine: each input keeps the life that handles it busy for a while afterwards."""
+    """Wraps a node's code on a slow machine. The node stays busy for a while after each input."""
 
     def __init__(self, code: Any) -> None:
         self._code = code
 
     def on_start(self, life: NodeLife, /) -> None:
-        """The machine has started."""
         self._code.on_start(life)
         self._work(life)
 
     def on_message(self, sender: NodeId, message: Message, life: NodeLife, /) -> None:
-        """A message has arrived."""
         self._code.on_message(sender, message, life)
         self._work(life)
 
     def on_timer(self, name: str, life: NodeLife, /) -> None:
-        """A timer has run out."""
         self._code.on_timer(name, life)
         self._work(life)
 
@@ -157,29 +152,29 @@ def _done(life: NodeLife, _: None) -> None:
 
 
 class Tally:
-    """How often something has happened, and what is to be done at which time of it, there and then."""
+    """Counts the occurrences of an event, and runs callbacks at given counts."""
 
     def __init__(self) -> None:
         self._waiting: dict[int, list[Callable[[str], None]]] = {}
         self._count = 0
 
     def await_time(self, k: int, act: Callable[[str], None]) -> None:
-        """Call `act` with the node where it happens for the k-th time."""
+        """Call `act` with the node at which the k-th occurrence happens."""
         self._waiting.setdefault(k, []).append(act)
 
     def tell(self, node: str) -> None:
-        """It has happened once more, at this node."""
+        """Count an occurrence at `node`."""
         self._count += 1
         for act in self._waiting.get(self._count, ()):
             act(node)
 
 
-def count(life: NodeLife, event: str, tell: Callable[[], None]) -> None:
-    """Call `tell` whenever this happens in a life: an effect, `message`, `timer`, or `note:` and a kind.
+def count(life: NodeLife, event: str, on_event: Callable[[], None]) -> None:
+    """Call `on_event` on each `event` in an incarnation: an effect, `message`, `timer`, or `note:` and a kind.
 
-    An effect is counted when it has been carried out, an input before it is handled; what waits for the disk is counted
-    when its time has come. So whatever a fault does, it does there and then: a crash at a message loses the message, a
-    pause at a message handles it first when the node goes on, a crash at a `store` leaves a write that was never synced.
+    An effect is counted after it is carried out, and an input before it is handled. Deferred effects and inputs are
+    counted when they run. A triggered fault acts immediately: a crash at a message loses it, a pause at a message
+    handles it first on resuming, and a crash at a `store` leaves an unsynced write.
     """
     name, _, kind = event.partition(":")
     method = INPUTS.get(name, name)
@@ -189,7 +184,7 @@ def count(life: NodeLife, event: str, tell: Callable[[], None]) -> None:
         if life.busy:
             life.wait(counted_before, *arguments)
             return
-        tell()
+        on_event()
         if life.busy:
             life.wait_first(original, *arguments)
         else:
@@ -199,6 +194,6 @@ def count(life: NodeLife, event: str, tell: Callable[[], None]) -> None:
         takes_place = not life.busy and (not kind or arguments[0] == kind)
         original(*arguments)
         if takes_place:
-            tell()
+            on_event()
 
     setattr(life, method, counted_before if name in INPUTS else counted_after)

@@ -1,7 +1,7 @@
-"""One direction between two addresses, the messages in flight along it, and the rules that may change their fate.
+"""Routes (one direction between two addresses), messages in flight, and the base class of network rules.
 
-Rules act in turns, so the fate of a message does not depend on which fault began first: one that some rule loses is neither
-held nor late. A message has 64 bits of luck, shared out to all purposes, so that no rule disturbs the luck of another.
+Rules run in fixed stages, so the outcome does not depend on which fault started first: a lost message is neither held
+nor delayed. Each message has 64 random bits, divided among the rules so that one rule does not affect another's draws.
 """
 
 from __future__ import annotations
@@ -16,27 +16,27 @@ from ..plan import Delivery
 from ..randomness import QUANTILES
 
 DELAY_BITS: Final = QUANTILES - 1
-"""The lowest bits of a message's luck: which quantile its delay is."""
+"""The mask for the low random bits of a message, which select the quantile of its delay."""
 
 
 class Receiver(Protocol):
-    """A life of a node or a client; `alive` until it has ended."""
+    """An incarnation of a node or client."""
 
     alive: bool
 
     def receive(self, sender: str, message: Message) -> None:
-        """Take in what arrives."""
+        """Handle an incoming message."""
         ...
 
 
 class Station:
-    """Somebody with an address: a machine, or a life of a client.
+    """A network endpoint: a machine, or an incarnation of a client or service.
 
     Attributes:
-        address: where messages go.
-        name: what plans call it; a client's name outlives its addresses.
-        life: who takes in what arrives.
-        receive: how it does; the life's own method.
+        address: The address that messages are sent to.
+        name: The name in plans. A client has one name for all its addresses.
+        life: The incarnation that receives messages.
+        receive: That incarnation's bound `receive` method.
     """
 
     address: str
@@ -46,26 +46,26 @@ class Station:
 
 
 class Turn(IntEnum):
-    """When a rule acts on a message, compared with other rules."""
+    """The stage in which a rule runs."""
 
     LOSE = 0
-    """It loses every message whose lot it is."""
+    """Drops every selected message."""
     HOLD = 1
-    """It keeps it from going its way at all."""
+    """Holds the message before it enters the link."""
     ADMIT = 2
-    """It may lose it, by what else is on the link."""
+    """May drop the message, depending on the other traffic on the link."""
     CHANGE = 3
-    """It changes how the message arrives."""
+    """Changes how the message arrives."""
     DELAY = 4
-    """It makes it later, and does nothing else."""
+    """Only delays the message."""
 
 
 class Rule:
-    """What a fault does to messages: to those whose bits, `luck >> shift & mask`, are less than `limit`.
+    """The effect of a fault on messages. A message is selected if `bits >> shift & mask < limit`.
 
     Attributes:
-        kind: of the fault.
-        watches: whether it is told of each message that goes its way (`sent`) and that arrives (`arrived`).
+        kind: The kind of fault.
+        watches: Whether `sent` and `arrived` are called for each message.
     """
 
     turn: ClassVar[Turn]
@@ -76,25 +76,25 @@ class Rule:
     limit: float
 
     def hits(self, sender: str, receiver: str) -> bool:
-        """Whether it acts on the link between these two at all."""
+        """Return whether the rule applies to the link from `sender` to `receiver`."""
         raise NotImplementedError
 
     def change(self, flight: InFlight) -> bool:
-        """Change the fate of one message whose lot it is, and which nobody has lost; answers whether it did."""
+        """Apply the rule to a selected message that has not been dropped, and return whether it had an effect."""
         raise NotImplementedError
 
-    def late_ns(self, luck: int) -> int:  # noqa: ARG002  # as those that delay messages
-        """By how much a message is later whose lot it is; 0 but for a rule whose turn is DELAY."""
+    def late_ns(self, bits: int) -> int:  # noqa: ARG002  # noqa: ARG002  # used by subclasses
+        """Return the extra delay of a selected message. It is 0 except in the DELAY stage."""
         return 0
 
     def sent(self, flight: InFlight) -> None:
-        """This message goes its way; not told of one whose fate the plan has fixed."""
+        """Observe a message that enters the link. Not called for messages that `plan.deliveries` fixes."""
 
     def arrived(self, flight: InFlight) -> None:
-        """A copy of this message has arrived."""
+        """Observe the arrival of a copy of a message."""
 
     def end(self) -> None:
-        """Let go of what it has kept; it is not in force any more."""
+        """Release any held messages, because the rule is no longer active."""
 
 
 @dataclass(slots=True, eq=False)
@@ -102,16 +102,16 @@ class Route:
     """One direction between two addresses.
 
     Attributes:
-        sent: how many messages were sent along it.
-        draw: gives the luck of the next message.
-        delays: the quantiles of its delay.
-        deliveries: messages whose fate the plan has fixed, by number.
-        always: what it does to messages all along.
-        rules: these, and the faults that hit it, by their turns.
-        watchers: those of them that are told of each message.
-        fifo: whether it keeps the order of sending.
-        plain: whether a message's fate is its delay and nothing else.
-        is_simple: whether nobody has to be told of its messages, and the plan has fixed no fate of one.
+        sent: The number of messages sent.
+        draw: Returns the random bits for the next message.
+        delays: The quantiles of the link's delay.
+        deliveries: The deliveries that the plan fixes, by message number.
+        always: The link's permanent rules.
+        rules: The permanent rules and those of active faults, sorted by stage.
+        watchers: The rules that observe each message.
+        fifo: Whether messages arrive in the order of sending.
+        plain: Whether only the base delay applies.
+        is_simple: Whether there is no tracing, no watcher and no fixed delivery.
     """
 
     sender: Station
@@ -129,30 +129,30 @@ class Route:
     _last_ns: int = 0
 
     def in_order(self, time: int) -> int:
-        """When a message that would arrive at this time does, on a link that keeps the order of sending."""
-        if time > self._last_ns:  # noqa: PLR1730  # `max` costs a call, and messages are many
+        """Return the arrival time on a FIFO link: `time`, or the previous arrival if that is later."""
+        if time > self._last_ns:  # noqa: PLR1730  # noqa: PLR1730  # calling `max` is too slow on this hot path
             self._last_ns = time
         return self._last_ns
 
     def floor_ns(self, now: int) -> int:
-        """What delay a message has at least, for the order of sending; -1 where that does not matter."""
+        """Return the minimum delay that FIFO order requires, or -1 if the link is not FIFO."""
         return self._last_ns - now if self.fifo else -1
 
 
 @dataclass(slots=True, eq=False)
 class InFlight:
-    """A message in flight along a route that is not plain, and its fate.
+    """A message in flight on a route that is not plain.
 
     Attributes:
-        number: which one of its route it is.
-        luck: 64 bits.
-        receiver: whom it was sent to; a life, not an address.
-        delays: of each copy that arrives, in nanoseconds.
-        floor_ns: no copy arrives before that delay, on a link that keeps the order of sending.
-        why: the kind of fault that lost it, or "".
-        is_held: whether somebody keeps it until a later time.
-        lines: how it joins each line that it has to pass before it is under way.
-        waits: whether it waits at its arrival, if anybody has a say in that.
+        number: Its position among the messages of its route.
+        bits: Its 64 random bits.
+        receiver: The incarnation that it was sent to.
+        delays: The delay of each copy, in nanoseconds.
+        floor_ns: The minimum delay on a FIFO link.
+        why: The kind of fault that dropped it, or "".
+        is_held: Whether a rule is holding it.
+        lines: One function for each bandwidth queue that it must still enter.
+        waits: If set, called on arrival; returns whether the message is held back.
     """
 
     route: Route
@@ -170,16 +170,16 @@ class InFlight:
 
     @property
     def is_late(self) -> bool:
-        """Whether a copy arrives later than the order of sending asks for anyway."""
+        """Whether a copy arrives later than FIFO order alone requires."""
         return max(self.delays) > self.floor_ns
 
     def put_off(self, by_ns: int) -> bool:
-        """Delay all copies; answers whether one arrives later for that."""
+        """Delay all copies, and return whether any arrives later as a result."""
         self.delays = [delay + by_ns for delay in self.delays]
         return by_ns > 0 and self.is_late
 
     def override(self, delivery: Delivery) -> None:
-        """Share the fate that the plan has for it."""
+        """Apply the delivery that the plan fixes for this message."""
         if delivery.delay_ns is None:
             self.why = "delivery"
         else:

@@ -1,4 +1,4 @@
-"""What faults do to each message for itself: it is lost, copied or late, or a partition keeps it from crossing."""
+"""Network rules that treat each message independently: loss, duplication, delay and partitions."""
 
 from __future__ import annotations
 
@@ -12,26 +12,25 @@ from ..randomness import QUANTILES, delays
 from .routes import InFlight, Rule, Turn
 
 TAIL_MAX: Final = 50
-"""No delay of a heavy tail is longer than so many times what it is named after."""
+"""The maximum heavy-tail delay, as a multiple of the fault's `amount_ns`."""
 
 
 class Bits(msgspec.Struct, frozen=True):
-    """The bits of a message's luck that belong to one purpose: so many of them, above the lowest `shift`."""
+    """A bit field in a message's random bits: `width` bits above the lowest `shift`."""
 
     shift: int
     width: int
 
     @property
     def mask(self) -> int:
-        """Them alone, once the luck is shifted."""
         return (1 << self.width) - 1
 
-    def of(self, luck: int) -> int:
-        """Them, as a number."""
-        return (luck >> self.shift) & self.mask
+    def of(self, random_bits: int) -> int:
+        """Extract the field from `random_bits`."""
+        return (random_bits >> self.shift) & self.mask
 
     def limit(self, rate: float) -> float:
-        """Something of this probability happens when they are less than that."""
+        """Return the threshold that the field is below with probability `rate`."""
         return rate * (1 << self.width)
 
 
@@ -40,25 +39,25 @@ DUPLICATE: Final = Bits(28, 12)
 LATE: Final = Bits(40, 12)
 AMOUNT: Final = Bits(52, 12)
 ALWAYS: Final = Bits(0, 0)
-"""No bits: what happens to every message."""
+"""The empty field, for rules that select every message."""
 
 OVERTAKEN: Final = Bits(52, 12)
 TAIL: Final = Bits(40, 12)
-"""Of the further luck."""
+"""Fields of the remixed bits."""
 
 
-def further(luck: int) -> int:
-    """More luck, for what finds no room in the 64 bits: them times an odd number, of which the upper half is good."""
-    return luck * 0x9E37_79B9_7F4A_7C15 & 0xFFFF_FFFF_FFFF_FFFF
+def further(random_bits: int) -> int:
+    """Derive more random bits by multiplying with an odd constant. Only the upper half is well mixed."""
+    return random_bits * 0x9E37_79B9_7F4A_7C15 & 0xFFFF_FFFF_FFFF_FFFF
 
 
-def part_of(amount_ns: int, luck: int) -> int:
-    """Between none and all of a duration, each equally likely."""
-    return amount_ns * (luck >> AMOUNT.shift) // QUANTILES
+def part_of(amount_ns: int, random_bits: int) -> int:
+    """Return a uniformly distributed duration between 0 and `amount_ns`."""
+    return amount_ns * (random_bits >> AMOUNT.shift) // QUANTILES
 
 
 class OnLinks(Rule):
-    """A rule for all links that begin or end at one of the nodes of a fault: with its `rate`, if it has bits for that."""
+    """A rule for all links to or from a fault's nodes. If it has a bit field, it applies with probability `rate`."""
 
     turn = Turn.CHANGE
     bits: ClassVar[Bits] = ALWAYS
@@ -70,50 +69,45 @@ class OnLinks(Rule):
         self._nodes = frozenset(fault.nodes)
 
     def hits(self, sender: str, receiver: str) -> bool:
-        """Whether one of the two is hit."""
         return sender in self._nodes or receiver in self._nodes
 
 
 class Loss(OnLinks):
-    """A message is lost."""
+    """Drops a message."""
 
     turn = Turn.LOSE
     bits = LOSS
 
     def change(self, flight: InFlight) -> bool:
-        """Lose it."""
         flight.why = self.kind
         return True
 
 
 class Duplication(OnLinks):
-    """A message arrives a second time, up to `amount_ns` later than the first."""
+    """Delivers a second copy, up to `amount_ns` after the first."""
 
     bits = DUPLICATE
 
     def change(self, flight: InFlight) -> bool:
-        """Add a copy."""
         flight.delays.append(flight.delays[0] + part_of(self._amount_ns, flight.luck))
         return True
 
 
 class Delaying(OnLinks):
-    """A message is up to `amount_ns` later, each duration equally likely, and so overtaken by others."""
+    """Adds a uniform delay of up to `amount_ns`, so that other messages may overtake."""
 
     turn = Turn.DELAY
     bits = LATE
 
     def change(self, flight: InFlight) -> bool:
-        """Delay all copies."""
         return flight.put_off(self.late_ns(flight.luck))
 
-    def late_ns(self, luck: int) -> int:
-        """Each duration equally likely."""
-        return part_of(self._amount_ns, luck)
+    def late_ns(self, random_bits: int) -> int:
+        return part_of(self._amount_ns, random_bits)
 
 
 class HeavyTail(Delaying):
-    """Every message is later: most by less than half of `amount_ns`, a few by a lot."""
+    """Delays every message: most by less than half of `amount_ns`, and a few by much more."""
 
     bits = ALWAYS
 
@@ -122,16 +116,14 @@ class HeavyTail(Delaying):
         mean_ns = fault.amount_ns
         self._quantiles = delays(Delay(shape="heavy_tail", min_ns=0, mean_ns=mean_ns, max_ns=TAIL_MAX * mean_ns))
 
-    def late_ns(self, luck: int) -> int:
-        """A quantile."""
-        return self._quantiles[TAIL.of(further(luck))]
+    def late_ns(self, random_bits: int) -> int:
+        return self._quantiles[TAIL.of(further(random_bits))]
 
 
 class PartitionRule(Rule):
-    """No message crosses from one side to another, or goes along a link that is cut: here it is dropped.
+    """Drops messages between different sides, or on cut links.
 
-    A node that is on no side is on one more, also one that joins meanwhile. A client that is on no side stands with the node
-    that it talks to, so nothing of its own is cut.
+    Nodes on no side, including nodes that join later, form one extra side. A client on no side is not affected.
     """
 
     shift, mask, limit = ALWAYS.shift, ALWAYS.mask, 1
@@ -145,7 +137,7 @@ class PartitionRule(Rule):
         self._side_of = {name: number for number, side in enumerate(fault.sides) for name in side}
 
     def hits(self, sender: str, receiver: str) -> bool:
-        """Whether the two are on different sides; with `one_way`, and the sender is on the first."""
+        """Return whether the link is cut. With `one_way`, only links from the first side are."""
         if self._cut:
             return f"{sender}>{receiver}" in self._cut
         here, there = self._side(sender), self._side(receiver)
@@ -157,13 +149,12 @@ class PartitionRule(Rule):
         return self._side_of.get(name, self._rest if name in self._nodes else None)
 
     def change(self, flight: InFlight) -> bool:
-        """Lose it."""
         flight.why = self.kind
         return True
 
 
 class Jam(PartitionRule):
-    """A partition that holds messages until its end, when their fate is decided anew; other rules may hit them then."""
+    """A partition that holds messages until it ends. They are then sent again, subject to the other rules."""
 
     turn = Turn.HOLD
 
@@ -173,26 +164,22 @@ class Jam(PartitionRule):
         self._decide = decide
 
     def change(self, flight: InFlight) -> bool:
-        """Hold it."""
         flight.is_held = True
         self._held.append(flight)
         return True
 
     def end(self) -> None:
-        """Send what was held on its way again."""
         for flight in self._held:
             self._decide(flight)
 
 
 class Slowdown(PartitionRule):
-    """A partition that messages cross, `amount_ns` late."""
+    """A partition that delays messages by `amount_ns` instead of dropping them."""
 
     turn = Turn.DELAY
 
     def change(self, flight: InFlight) -> bool:
-        """Delay all copies."""
         return flight.put_off(self._amount_ns)
 
-    def late_ns(self, luck: int) -> int:  # noqa: ARG002  # all are equally late
-        """The same for all messages."""
+    def late_ns(self, random_bits: int) -> int:  # noqa: ARG002  # noqa: ARG002  # the delay is constant
         return self._amount_ns

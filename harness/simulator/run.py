@@ -1,4 +1,4 @@
-"""One run of a plan: the world that it is done in, and what it gave."""
+"""Runs one plan in the deterministic simulator, and computes the digest of the run."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from typing import Any, Final, Literal
 import msgspec
 import numpy as np
 
+from ...histories.errors import no_such
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
@@ -24,6 +25,7 @@ from ..guards import fenced
 from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
+from ..world import PlanRunner
 from .caller import Caller
 from .checks import check_plan
 from .cluster import Cluster
@@ -33,14 +35,11 @@ from .kernel import Kernel
 from .nemesis import Nemesis
 from .service import ServiceLife
 
+__all__ = ["Run", "Simulator", "run_plan"]
 
-class World:
-    """One run in progress.
 
-    Attributes:
-        cluster: the nodes.
-        nemesis: the faults.
-    """
+class Simulation:
+    """One run in progress: the cluster, the clients and the nemesis."""
 
     def __init__(self, kernel: Kernel) -> None:
         self.cluster = Cluster(kernel)
@@ -57,7 +56,7 @@ class World:
         ]
 
     def run(self) -> None:
-        """Let everything happen, until the plan ends, or all operations have ended after the final phase began."""
+        """Run until the plan ends, or until all operations have completed after the final phase began."""
         kernel, phases = self._kernel, self._kernel.plan.phases
         kernel.at(0, self._phase, "storm")
         for machine in self.cluster.machines.values():
@@ -86,32 +85,37 @@ class World:
         self._kernel.stop()
 
     def _finished(self) -> None:
-        """A client has nothing left to do: perhaps nobody has."""
+        """Stop the run if the final phase has begun and all clients are done."""
         if self._kernel.now >= self._kernel.plan.phases.final_ns and all(caller.done for caller in self._callers):
             self._kernel.stop()
 
 
 @dataclass(frozen=True, kw_only=True)
 class Run:
-    """What a run of a plan gave.
+    """The result of running a plan in the simulator.
 
-    The history holds client events with `session`, `node` and `time`; faults as `info` events of the process "nemesis"
-    (action: the kind of fault, or `undo-` and the kind; value: whom it hit; `forsake` and the nodes that are dead for ever);
-    changes of members as operations of the process "operator" (`join`, `leave`; value: the node); phases as `info` events of
-    the process "phases" (`storm`, `heal`, `quiet`, `final`). Retries are notes there too, by process "retries".
+    The history contains:
+
+    - client events, with `session`, `node` and `time`;
+    - faults, as `info` events of the process "nemesis". The action is the kind of fault, or `undo-` and the kind, and
+      the value is its targets. The action `forsake` lists the nodes that stay crashed;
+    - membership changes, as `join` and `leave` operations of the process "operator", with the node as the value;
+    - phases (`storm`, `heal`, `quiet`, `final`), as `info` events of the process "phases";
+    - retries, as `info` events of the process "retries".
 
     Attributes:
-        plan: what was run.
-        evidence: all that a checker may see.
-        digest: blake2b, in hex, over the order of all events, then the canonical JSON of history and notes.
-        order: (time, sequence) of each event of the world, flat; yields the first difference between two runs.
-        fired: by kind of fault, how often it changed the fate of a message, a write, a clock reading or a node.
-        busy: by action, how many operations completed ok that were invoked while at least one fault was in force.
-        began_ns: when faults began, by their places in the plan; one that never did is left out.
-        findings: exceptions in handlers, one line each; such a node has crashed.
-        messages: how many messages were sent.
-        ended_ns: virtual time at the end.
-        stopped: whether a watching checker ended it before its plan did.
+        plan: The plan that was run.
+        evidence: The history and trace, which is all that a checker may see.
+        digest: The hex BLAKE2b digest of the event order and the canonical JSON of the history and notes.
+        order: The time and sequence number of each simulator event, flattened. Locates the first difference between two
+            runs.
+        fired: For each kind of fault, how often it affected a message, a write, a clock reading or a node.
+        busy: For each action, the number of successful operations that were invoked while a fault was active.
+        began_ns: The start time of each fault, by its index in the plan. Faults that never started are omitted.
+        findings: One line for each exception in a handler. The exception crashed its node.
+        messages: The number of messages sent.
+        ended_ns: The virtual time at the end of the run.
+        stopped: Whether `watch` stopped the run early.
     """
 
     plan: Plan
@@ -135,46 +139,66 @@ def run_plan(
     watch: Callable[[Note], bool] | None = None,
     history: HistoryBuilder | None = None,
 ) -> Run:
-    """Run a plan: a pure function of the plan and the system.
+    """Run a plan in the simulator. The result is a pure function of the plan and the system.
 
     Args:
-        plan: what happens from outside.
-        system: whose nodes and clients it happens to.
-        trace: `full` also keeps every message and timer; the digest stays the same.
-        watch: is shown each note as it happens; when it answers True the run stops there.
-        history: collects the events, for callers who want to see each of them at once.
+        plan: The operations, faults and seed.
+        system: The system under test.
+        trace: With `full`, the trace also records every message and timer. The digest is the same.
+        watch: Called with each note as it is recorded. If it returns True, the run stops.
+        history: A builder that receives each event as it happens.
 
     Raises:
-        UsageError: the plan is not about this system, or makes no sense; or the system misuses the world.
-        NondeterministicRun: a handler looked at a clock, rolled its own dice, or reached out of the world.
+        UsageError: The plan is invalid or belongs to another system, or the system misuses the node API.
+        NondeterministicRun: A handler used the system clock, its own random number generator, or real I/O.
     """
-    check_plan(plan, system)
-    variant = system.variant(plan.variant, plan.mutants)
-    with collector_paused(), fenced(plan, (variant.nodes, variant.client, variant.operator)):
-        events = HistoryBuilder() if history is None else history
-        kernel = Kernel(plan, variant, full=trace == "full", watch=watch, history=events)
-        world = World(kernel)
-        with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
-            world.run()
-    header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
-    evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids))
-    return Run(
-        plan=plan,
-        evidence=evidence,
-        digest=digest_of(kernel.order, evidence),
-        order=kernel.order,
-        fired=dict(kernel.fired),
-        busy=dict(kernel.busy),
-        began_ns=world.nemesis.began_ns,
-        findings=tuple(kernel.findings),
-        messages=world.cluster.network.messages,
-        ended_ns=kernel.now,
-        stopped=kernel.stopped,
-    )
+    return Simulator(system, trace, watch, history).run(plan)
+
+
+@dataclass(frozen=True)
+class Simulator(PlanRunner[Plan, Run]):
+    """Runs plans for one system in virtual time. The fields are the arguments of `run_plan`."""
+
+    name = "simulator"
+    faults = tuple(ACTIONS)
+
+    system: System
+    trace: Literal["notes", "full"] = "notes"
+    watch: Callable[[Note], bool] | None = None
+    history: HistoryBuilder | None = None
+
+    def run(self, plan: Plan, /) -> Run:
+        """Run `plan`, as `run_plan` does."""
+        for fault in plan.faults:
+            if self.why_unsupported(fault.fault):
+                raise no_such("fault", fault.fault, self.faults)
+        check_plan(plan, self.system)
+        variant = self.system.variant(plan.variant, plan.mutants)
+        with collector_paused(), fenced(plan, (variant.nodes, variant.client, variant.operator)):
+            events = HistoryBuilder() if self.history is None else self.history
+            kernel = Kernel(plan, variant, full=self.trace == "full", watch=self.watch, history=events)
+            simulation = Simulation(kernel)
+            with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
+                simulation.run()
+        header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
+        evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids))
+        return Run(
+            plan=plan,
+            evidence=evidence,
+            digest=digest_of(kernel.order, evidence),
+            order=kernel.order,
+            fired=dict(kernel.fired),
+            busy=dict(kernel.busy),
+            began_ns=simulation.nemesis.began_ns,
+            findings=tuple(kernel.findings),
+            messages=simulation.cluster.network.messages,
+            ended_ns=kernel.now,
+            stopped=kernel.stopped,
+        )
 
 
 def header_of(plan: Plan) -> Header:
-    """What a run's history says about itself: where it came from, and what the bounds of checkers are made of."""
+    """Return the history header for a plan: its origin, and the parameters from which checkers derive their bounds."""
     return Header(
         system=plan.system,
         variant=plan.variant,
@@ -193,9 +217,10 @@ def header_of(plan: Plan) -> Header:
 
 
 def digest_of(order: array[int], evidence: Evidence) -> str:
-    """blake2b, in hex, over the order of events, then the canonical JSON of history and notes.
+    """Return the hex BLAKE2b digest of the event order and the canonical JSON of the history and notes.
 
-    Messages and timers, which only a full trace holds, do not count; nor does who is a client, which follows from the rest.
+    Message and timer notes are excluded, because only a full trace has them. The `clients` column is excluded because
+    it is derived.
     """
     digest = blake2b(order.tobytes(), digest_size=16)
     columns = msgspec.structs.asdict(evidence.history.columns)
@@ -209,18 +234,18 @@ def _plain(column: Any) -> Any:
     return column.tolist() if isinstance(column, np.ndarray) else column
 
 
-def _canonical(told: Any) -> bytes:
-    """JSON, the same for the same thing: no spaces, objects sorted by key."""
+def _canonical(value: Any) -> bytes:
+    """Return canonical JSON: no spaces, and objects sorted by key."""
     try:
-        return CANONICAL.encode(told)
+        return CANONICAL.encode(value)
     except (OverflowError, UnicodeEncodeError):  # an integer of more than 64 bits, or half a surrogate pair
-        return json.dumps(thaw(told), separators=(",", ":"), sort_keys=True).encode()
+        return json.dumps(thaw(value), separators=(",", ":"), sort_keys=True).encode()
 
 
 def _object(value: Any) -> Any:
     if isinstance(value, Mapping):
         return dict(sorted(value.items()))
-    raise NotImplementedError(f"{type(value).__name__} is no JSON value")
+    raise NotImplementedError(f"{type(value).__name__} is not a JSON value")
 
 
 CANONICAL: Final = msgspec.json.Encoder(enc_hook=_object)

@@ -1,4 +1,4 @@
-"""A service: somebody whom nodes may ask, and who lives as long as the run."""
+"""Services: endpoints that nodes can send requests to, and that never crash."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .routes import Station
 
 
 class ServiceLife(Life, Station):
-    """The one life of a service (see `routes.Station`); an exception in its code is a finding."""
+    """The only incarnation of a service (see `routes.Endpoint`). An exception in its code is a finding."""
 
     def __init__(self, network: Network, address: str, factory: NodeFactory) -> None:
         kernel = network.kernel

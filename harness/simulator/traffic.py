@@ -1,4 +1,4 @@
-"""The rules by which the messages of one link get into each other's way: bandwidth, a bounded queue, reordering."""
+"""Network rules under which the messages of a link affect each other: bandwidth, queue limits and reordering."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ from .routes import InFlight, Route, Rule, Turn
 from .rules import OVERTAKEN, Duplication, Loss, OnLinks, further
 
 Next: TypeAlias = Callable[[InFlight], None]
-"""What the network does next with a message that a rule has kept."""
+"""The network's continuation for a message that a rule has held."""
 
 SIZES: Final = msgspec.json.Encoder(enc_hook=dict)
-"""Writes what a message is as long as: its fields as JSON."""
+"""The encoder that defines a message's size: the length of its fields as JSON."""
 
 
 class QueueLimit(OnLinks):
-    """At most `count` messages are on their way along a link; what is sent beyond that is lost.
+    """Allows at most `count` messages in flight on a link, and drops the rest.
 
-    A message has its place until it arrives for the first time; a copy that the network makes of it needs none. What was on
-    its way before this began is not counted; what a partition holds is counted from its end on.
+    A message occupies a slot until its first arrival; duplicates need none. Messages sent before the rule started do
+    not count. Messages held by a partition count from the end of the partition.
     """
 
     turn = Turn.ADMIT
@@ -38,25 +38,22 @@ class QueueLimit(OnLinks):
         self._taken: dict[Route, set[int]] = {}
 
     def change(self, flight: InFlight) -> bool:
-        """Lose it where there is no place left."""
         is_full = len(self._taken.get(flight.route, ())) >= self._places
         if is_full:
             flight.why = self.kind
         return is_full
 
     def sent(self, flight: InFlight) -> None:
-        """It takes a place."""
         self._taken.setdefault(flight.route, set()).add(flight.number)
 
     def arrived(self, flight: InFlight) -> None:
-        """Its place is free."""
         self._taken.get(flight.route, set()).discard(flight.number)
 
 
 class Bandwidth(OnLinks):
-    """The messages of a link go one behind the other, `count` bytes in a second; each is under way after that.
+    """Transmits the messages of a link one at a time, at `count` bytes per second, before the link's delay applies.
 
-    Where several limits are in force, a message passes one after another. Copies are made further on, and cost nothing.
+    With several active limits, a message passes each in turn. Duplicates are made afterward and use no bandwidth.
     """
 
     def __init__(self, fault: Fault, kernel: Kernel, go_on: Next) -> None:
@@ -66,7 +63,7 @@ class Bandwidth(OnLinks):
         self._in_force = True
 
     def change(self, flight: InFlight) -> bool:
-        """Let it queue; whether that makes it later, shows when it is through."""
+        """Queue the message. Whether that delays it is only known when it leaves the queue."""
         flight.lines += (self._enter,)
         return False
 
@@ -85,7 +82,7 @@ class Bandwidth(OnLinks):
         self._kernel.at(self._kernel.now + lasts_ns, self._through, line, flight)
 
     def _through(self, line: deque[tuple[int, InFlight]], flight: InFlight) -> None:
-        if line and line[0][1] is flight:  # or else the limit has ended, and the line with it
+        if line and line[0][1] is flight:  # otherwise the limit has ended and the queue was flushed
             self._leave(*line.popleft())
             if line:
                 self._serve(line)
@@ -97,7 +94,7 @@ class Bandwidth(OnLinks):
         self._go_on(flight)
 
     def end(self) -> None:
-        """All are through at once, in their order."""
+        """Flush all queues in order."""
         self._in_force = False
         for line in self._lines.values():
             while line:
@@ -105,10 +102,9 @@ class Bandwidth(OnLinks):
 
 
 class Reordering(OnLinks):
-    """With probability `rate` a message waits at its arrival until a later one of its link has overtaken it.
+    """With probability `rate`, holds an arriving message until a later one on the same link has overtaken it.
 
-    It waits no longer than `amount_ns`, and not at all when a later one has arrived already, nor on a link that keeps the
-    order of sending.
+    The message waits at most `amount_ns`. It does not wait if a later one has already arrived, or on a FIFO link.
     """
 
     watches: ClassVar[bool] = True
@@ -122,28 +118,28 @@ class Reordering(OnLinks):
         self._in_force = True
 
     def change(self, flight: InFlight) -> bool:
-        """Let it wait, if it is its lot; whether it has to, shows when it arrives."""
+        """Mark the message if it is selected. Whether it must wait is only known when it arrives."""
         if OVERTAKEN.of(further(flight.luck)) < self._below and not flight.route.fifo:
-            flight.waits = self._keeps
+            flight.waits = self._holds
         return False
 
-    def _keeps(self, flight: InFlight) -> bool:
-        """Whether a message that would arrive now waits instead."""
+    def _holds(self, flight: InFlight) -> bool:
+        """Hold an arriving message if it can still be overtaken, and return whether it is held."""
         overtaken = self._newest.get(flight.route, 0) > flight.number
         if overtaken or not self._amount_ns or not self._in_force:
             return False
         self._waiting.append(flight)
         self._kernel.fire(self.kind)
-        self._kernel.at(self._kernel.now + self._amount_ns, self._tired, flight)
+        self._kernel.at(self._kernel.now + self._amount_ns, self._expire, flight)
         return True
 
     def arrived(self, flight: InFlight) -> None:
-        """Let those arrive that it has overtaken, in the order of sending."""
+        """Deliver the held messages that this one has overtaken, in the order of sending."""
         route = flight.route
         self._newest[route] = max(flight.number, self._newest.get(route, 0))
         self._release([one for one in self._waiting if one.route is route and one.number < flight.number])
 
-    def _tired(self, flight: InFlight, _: None) -> None:
+    def _expire(self, flight: InFlight, _: None) -> None:
         if flight in self._waiting:
             self._release([flight])
 
@@ -154,13 +150,12 @@ class Reordering(OnLinks):
             self._deliver(flight)
 
     def end(self) -> None:
-        """Nobody waits any more."""
         self._in_force = False
         self._release(list(self._waiting))
 
 
 def rules_of(link: Link, ends: tuple[str, str], kernel: Kernel, go_on: Next) -> tuple[Rule, ...]:
-    """What a link does to messages all along, as faults of its two ends would."""
+    """Return a link's permanent rules, expressed as faults on its two ends."""
     rules: list[Rule] = []
     if link.loss:
         rules.append(Loss(Fault(fault="loss", nodes=ends, rate=link.loss)))

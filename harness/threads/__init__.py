@@ -1,14 +1,14 @@
-"""Puts an ordinary Python object to the test: threads use it together, and what they see has to fit a model.
+"""Tests a Python object for thread safety: several threads call it, and the history is checked against a model.
 
     stress("queues.py:Hasty", "queue").verdict
 
-Threads run one at a time, and are switched before instructions that see or change what they share (`points`), as a seed or a
-schedule says (`scheduler`). So what fails can be made small, told, and shown again.
+Threads run one at a time. A seed or a schedule (`scheduler`) decides the switches, which happen before instructions
+that access shared state (`points`). A failure can therefore be shrunk, explained and replayed.
 """
 
 from __future__ import annotations
 
-from .campaign import Stressed, kept, replay, stress
+from .campaign import Stressed, StressResult, kept, replay, stress
 from .client import exercise
 
-__all__ = ["Stressed", "exercise", "kept", "replay", "stress"]
+__all__ = ["StressResult", "Stressed", "exercise", "kept", "replay", "stress"]

@@ -1,10 +1,10 @@
-"""Many runs of an object under threads; the first that fails is made small and kept."""
+"""The threads world: runs an object under many random schedules, then shrinks and saves the first failure."""
 
 from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any, Final
@@ -17,6 +17,7 @@ from ...impl.node import Rng
 from ...specs.model import Model
 from ..campaigns.store import Store, StoredRun
 from ..randomness import SeededRng, stream
+from ..world import ReplayOptions, World
 from .coverage import Coverage
 from .plan import Script, StressPlan, draw, read_stress_plan, script_of, write_stress_plan
 from .preparation import prepared
@@ -26,37 +27,36 @@ from .verdicts import history_of
 
 SYSTEM: Final = "stress"
 PLAN: Final = "stress.json"
-"""A plan.json would be one of a world."""
+"""The plan file. It is not called plan.json, because it does not hold a `Plan`."""
 
 RATES: Final = (0.5, 0.2, 0.1, 0.05, 0.02)
-"""How likely a switch is at a point; each run has one of them."""
+"""Probabilities of a thread switch at each switch point. Each run uses one of them."""
 
 LIKELIER: Final = 100
-"""So many more runs look for a failure that this interpreter comes to by itself, when one was found that it does not."""
+"""The number of extra runs that look for a failure possible under the GIL, after finding one that is not."""
 
 HANGING_MAX: Final = 3
-"""After so many runs in which threads seem to hang there are no more, since each takes seconds."""
+"""The number of hanging runs after which testing stops, because each takes seconds."""
 
-UNUSUAL: Final = (
-    "CPython with its global lock switches no threads there; without one it does, and the language promises neither"
-)
+UNUSUAL: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
 LONGER: Final = (
-    "CPython with its global lock switches no threads there, but breaks the object by a longer schedule, too"
+    "CPython does not switch threads there while it has the GIL, but a longer schedule also fails under the GIL"
 )
-"""Said of a schedule that this interpreter does not come to by itself."""
+"""Notes for a schedule that cannot occur under the GIL."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class Stressed:
-    """What came of stressing an object.
+class StressResult:
+    """The result of `stress`.
 
     Attributes:
-        verdict: Refuted with an anomaly whose story ends with who ran when; Upheld when no run failed.
-        runs: how many runs were made until then.
-        history: what the threads saw in the run that failed, made small; None where none did.
-        plan: what shows it again; None likewise.
-        folder: where both are kept, if they are.
-        replay: the command that shows it again; "" where there is none.
+        verdict: Refuted if a run failed, with the thread schedule at the end of the explanation. Otherwise upheld, or
+            undecided if the runs prove nothing.
+        runs: The number of runs made.
+        history: The history of the shrunk failure, or None if no run failed.
+        plan: The plan that reproduces the failure, or None if no run failed.
+        folder: The folder in which the plan and history are saved, or None if they are not.
+        replay: The command that replays the failure, or "" if there is none.
     """
 
     verdict: Verdict
@@ -65,6 +65,33 @@ class Stressed:
     plan: StressPlan | None = None
     folder: Path | None = None
     replay: str = ""
+
+
+Stressed = StressResult
+
+
+@dataclass(frozen=True)
+class ThreadsWorld(World[StressPlan, JudgedRun, StressResult]):
+    """Runs one object under a given thread schedule. It injects no faults, and a replay is exact."""
+
+    name = "threads"
+
+    testbed: Testbed
+
+    def run(self, plan: StressPlan, /) -> JudgedRun:
+        return self.testbed.told(self.testbed.run(plan.operations, script_of(plan.switches)))
+
+    @classmethod
+    def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
+        assert checked.plan is not None, "only failures are saved"
+        assert checked.history is not None
+        files = {PLAN: write_stress_plan(checked.plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
+        return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN)
+
+    @classmethod
+    def replay(cls, path: Path, _options: ReplayOptions, /) -> StressResult:
+        """Run the plan against the current code. The new run is not saved."""
+        return replay(path)
 
 
 def stress(
@@ -78,71 +105,75 @@ def stress(
     calls: Mapping[str, str] | None = None,
     invoke: Invoke | str | None = None,
     store: Path | None = None,
-) -> Stressed:
-    """Let threads use one object together, again and again, until what they see does not fit the model.
+) -> StressResult:
+    """Test an object for thread safety: call it from several threads until a history is not linearizable.
 
     Args:
-        factory: makes a new object: a class or a function, or where it is found (`module:name`, `file.py:name`).
-        model: what the object should be: a model, the name of a shipped one, or where one is found.
-        threads: how many use it at the same time.
-        operations: how many each of them performs, at most.
-        runs: how many runs at most; each has operations and switches of its own.
-        seed: the luck of them all.
-        calls: by action of the model, the method that performs it, where it has another name than one would guess.
-        invoke: performs an operation in place of a method: `invoke(object, call) -> result`, or where it is found.
-        store: a folder of runs, in which a failure is kept; None keeps nothing, and there is no command to replay it.
+        factory: A class or function that creates the object, or its location (`module:name` or `file.py:name`).
+        model: The model to check against: an instance, a built-in name, or a location.
+        threads: The number of concurrent threads.
+        operations: The maximum number of operations per thread.
+        runs: The maximum number of runs. Each has its own operations and schedule.
+        seed: The random seed.
+        calls: The method name for each action, if it cannot be inferred.
+        invoke: A function `invoke(object, call) -> result` to use instead of methods, or its location.
+        store: The folder in which to save a failure. If None, nothing is saved and there is no replay command.
 
     Raises:
-        UsageError: the object cannot be made or found, or has no methods for the model.
+        UsageError: The object cannot be found or created, or has no methods for the model.
     """
     with prepared(factory, model, calls or {}, invoke) as testbed:
 
-        def made(number: int, *, is_usual: bool = False) -> JudgedRun:
+        def run_random(number: int, *, is_usual: bool = False) -> JudgedRun:
             rng = SeededRng(stream(seed, "stress", str(number)))
             program = draw(testbed.subject, rng, threads=threads, operations=operations)
             return testbed.run(program, _luck(rng), is_usual=is_usual)
 
         coverage = Coverage(testbed.subject)
-        seen, number = testbed.rehearse(), 0
-        coverage.error = seen.execution.refused
-        while number < runs and not isinstance(seen.verdict, Refuted):
-            seen, number = made(number), number + 1
-            coverage.add(seen)
+        checked, number = testbed.rehearse(), 0
+        coverage.error = checked.execution.refused
+        while number < runs and not isinstance(checked.verdict, Refuted):
+            checked, number = run_random(number), number + 1
+            coverage.add(checked)
             if not testbed.subject.working or coverage.hanging >= HANGING_MAX:
                 break
-        if isinstance(seen.verdict, Refuted):
-            small = testbed.shrink(seen)
+        if isinstance(checked.verdict, Refuted):
+            small = testbed.shrink(checked)
             if not testbed.is_usual(small):
-                others = (made(number + more, is_usual=True) for more in range(LIKELIER))
+                others = (run_random(number + more, is_usual=True) for more in range(LIKELIER))
                 usual = next((testbed.shrink(other) for other in others if isinstance(other.verdict, Refuted)), None)
                 small = _simpler(small, usual)
-            return _failed(testbed.told(small), testbed, number, store)
-    return Stressed(verdict=coverage.verdict(threads=threads), runs=number)
+            return _report_failure(testbed.told(small), testbed, number, store)
+    return StressResult(verdict=coverage.verdict(threads=threads), runs=number)
 
 
-def replay(path: Path) -> Stressed:
-    """Run a plan that was kept again, and judge it.
+def replay(path: Path) -> StressResult:
+    """Run a saved plan again and check it.
 
     Raises:
-        UsageError: there is no plan, or its object cannot be found.
+        UsageError: The plan cannot be read, or its object cannot be found.
     """
     plan = read_stress_plan(path)
     if not plan.factory:
-        raise UsageError(f"{path}: its object was made inside of a function, and only the code there can make it again")
+        raise UsageError(
+            f"{path}: cannot replay an object whose factory is local to a function; define it at module level"
+        )
     with prepared(plan.factory, plan.model, plan.calls, plan.invoke or None) as testbed:
         testbed.rehearse()
-        seen = testbed.told(testbed.run(plan.operations, script_of(plan.switches)))
-    coverage, threads = Coverage(testbed.subject), len({asked.thread for asked in plan.operations})
-    coverage.add(seen)
+        checked = ThreadsWorld(testbed).run(plan)
+    coverage, threads = Coverage(testbed.subject), len({operation.thread for operation in plan.operations})
+    coverage.add(checked)
     again = shlex.join(["upheld", "stress", plan.factory, "--model", plan.model])
     is_switched = any(switch.before for switch in plan.switches)
-    more = f"Its code is no longer that of the plan; look for another failure: {again}" if is_switched else ""
-    history = history_of(seen.execution, testbed.subject.model)
-    return Stressed(
-        verdict=seen.verdict if isinstance(seen.verdict, Refuted) else coverage.verdict(threads=threads, more=more),
+    more = f"Its code has changed since the plan was saved; search again: {again}" if is_switched else ""
+    history = history_of(checked.execution, testbed.subject.model)
+    return StressResult(
+        verdict=checked.verdict
+        if isinstance(checked.verdict, Refuted)
+        else coverage.verdict(threads=threads, more=more),
         runs=1,
         history=history,
-        plan=seen.plan,
+        plan=checked.plan,
         folder=path.parent,
     )
 
@@ -152,39 +183,32 @@ def _luck(rng: Rng) -> Script:
     return lambda _operation, _step, threads: rng.choice(tuple(threads)) if rng.random() < rate else None
 
 
-def _simpler(seen: JudgedRun, usual: JudgedRun | None) -> JudgedRun:
-    """Of two failures the one that is easier to follow, where only the second is one that this interpreter comes to."""
+def _simpler(checked: JudgedRun, usual: JudgedRun | None) -> JudgedRun:
+    """Choose the failure to report. Prefer `usual`, which can occur under the GIL, unless it is clearly longer."""
     if usual is None:
-        return noted(seen, UNUSUAL)
-    size, usual_size = (len(each.plan.operations) + len(each.plan.switches) for each in (seen, usual))
-    return usual if usual_size <= size + 1 else noted(seen, LONGER)
+        return noted(checked, UNUSUAL)
+    size, usual_size = (len(each.plan.operations) + len(each.plan.switches) for each in (checked, usual))
+    return usual if usual_size <= size + 1 else noted(checked, LONGER)
 
 
-def _failed(seen: JudgedRun, testbed: Testbed, runs: int, store: Path | None) -> Stressed:
-    """The failure, kept if there is a store."""
-    assert isinstance(seen.verdict, Refuted), "only a failure is kept"
-    history = history_of(seen.execution, testbed.subject.model)
-    found = Stressed(verdict=seen.verdict, runs=runs, history=history, plan=seen.plan)
+def _report_failure(checked: JudgedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:
+    """Return the result for a failing run, and save it if there is a store."""
+    assert isinstance(checked.verdict, Refuted), "only failures are saved"
+    plan, history = checked.plan, history_of(checked.execution, testbed.subject.model)
+    result = StressResult(verdict=checked.verdict, runs=runs, history=history, plan=plan)
     if store is None:
-        return found
-    folder = keep(Store(store), seen.plan, history)
-    command = f"upheld stress --replay {shlex.quote(str(folder / PLAN))}" if seen.plan.factory else ""
-    return Stressed(verdict=found.verdict, runs=runs, history=history, plan=seen.plan, folder=folder, replay=command)
-
-
-def keep(store: Store, plan: StressPlan, history: History) -> Path:
-    """Keep a failure; answers its folder."""
-    written = write_stress_plan(plan)
-    name = plan.factory.rpartition(":")[2] or "object"
-    files = {PLAN: written, "history.jsonl": b"".join(jsonl.write(history))}
-    return store.write(SYSTEM, f"{name}-{blake2b(written, digest_size=4).hexdigest()}", files)
+        return result
+    digest = blake2b(write_stress_plan(plan), digest_size=4).hexdigest()
+    folder = ThreadsWorld.save(result, store, f"{plan.factory.rpartition(':')[2] or 'object'}-{digest}")
+    command = f"upheld stress --replay {shlex.quote(str(folder / PLAN))}" if plan.factory else ""
+    return replace(result, folder=folder, replay=command)
 
 
 def kept(store: Store) -> Iterator[StoredRun]:
-    """Every failure in the store, by name.
+    """Yield the saved thread failures, sorted by name.
 
     Raises:
-        UsageError: a plan in it cannot be read.
+        UsageError: A plan cannot be read.
     """
     for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN}")):
         plan = read_stress_plan(path)

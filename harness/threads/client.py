@@ -1,4 +1,4 @@
-"""A client of anything: whoever can perform one operation gets the operations, the recording and the verdict."""
+"""`exercise`: generates operations for any system, records the history, and checks it."""
 
 from __future__ import annotations
 
@@ -35,95 +35,97 @@ def exercise(
     definite: tuple[type[BaseException], ...] = (),
     path: Path | str | None = None,
 ) -> Verdict:
-    """Use a system with several clients at once, as fast as it answers, and judge whether what they saw is linearizable.
+    """Run concurrent clients against a system, as fast as it responds, and check the history for linearizability.
 
         exercise(lambda call: ask_server(call.action, call.key, call.argument), "kv")
 
-    The notes of the verdict tell when operations succeeded, and how long before the end the last one did. It is undecided
-    where nothing was proven: no operation succeeded, or all were answered alike.
+    The verdict's notes show when operations succeeded, and how long before the end the last one did. The verdict is
+    undecided if no operation succeeded, or if all returned the same result.
 
     Args:
-        invoke: performs an operation and answers its result; `call.process` says whose it is, for clients with connections
-            of their own. What it raises is recorded: it may or may not have been done.
-        model: what the system should be.
-        actions: those of the model that the system has; None: all.
-        clients: how many there are; each is a thread.
-        operations: how many each of them performs, at most.
-        seed: decides what they do; not when.
-        definite: exceptions that rule out that anything was done.
-        path: where the history is recorded; None keeps none.
+        invoke: Performs an operation and returns its result. `call.process` identifies the client, which is useful for
+            per-client connections. An exception is recorded as an indeterminate result.
+        model: The model to check against.
+        actions: The model actions that the system supports. Default: all.
+        clients: The number of clients. Each is a thread.
+        operations: The maximum number of operations per client.
+        seed: The random seed for the operations. It does not control their timing.
+        definite: Exceptions that mean the operation had no effect.
+        path: The file in which to record the history. By default it is not saved.
 
     Raises:
-        UsageError: a result is no JSON value, or there is a recording at that path.
+        UsageError: A result is not a JSON value, or a recording already exists at `path`.
     """
-    held = model_named(model) if isinstance(model, str) else model
-    used = Subject(
+    resolved_model = model_named(model) if isinstance(model, str) else model
+    subject = Subject(
         make=lambda: None,
-        model=held,
-        actions=tuple(sorted(held.actions if actions is None else actions)),
+        model=resolved_model,
+        actions=tuple(sorted(resolved_model.actions if actions is None else actions)),
         perform=lambda _, call: invoke(call),
     )
-    program = draw(used, SeededRng(stream(seed, "exercise")), threads=clients, operations=operations)
+    program = draw(subject, SeededRng(stream(seed, "exercise")), threads=clients, operations=operations)
     with TemporaryDirectory() as folder:
         file = path or Path(folder) / "history.jsonl"
         header = Header(model=model if isinstance(model, str) else None, seed=seed)
         with record(file, header=header, definite=definite) as recorder, ThreadPoolExecutor(clients) as pool:
-            turns = [[each for each in program if each.thread == client and not each.last] for client in range(clients)]
-            running = [pool.submit(_use, used, recorder, mine) for mine in turns]
-            answers = [each for client in running for each in client.result()]
-            answers += _use(used, recorder, [each for each in program if each.last])
+            schedule = [
+                [each for each in program if each.thread == client and not each.last] for client in range(clients)
+            ]
+            running = [pool.submit(_use, subject, recorder, mine) for mine in schedule]
+            results = [each for client in running for each in client.result()]
+            results += _use(subject, recorder, [each for each in program if each.last])
         history = read_history(file)
-        reads = not acknowledgements(held).keys() >= set(used.actions)
-        return weighed(assess(history, model=held).verdict, history, answers, reads=reads)
+        reads = not acknowledgements(resolved_model).keys() >= set(subject.actions)
+        return weighed(assess(history, model=resolved_model).verdict, history, results, reads=reads)
 
 
-def _use(used: Subject, recorder: Recorder, turns: Sequence[ThreadOperation]) -> list[str]:
-    """What came back to one client; what went wrong stands in the history, and it goes on."""
-    answers = []
-    for asked in turns:
-        argument = MISSING if asked.argument is None else asked.argument
-        call = Call(asked.action, asked.key, asked.argument, asked.thread)
+def _use(subject: Subject, recorder: Recorder, schedule: Sequence[ThreadOperation]) -> list[str]:
+    """Perform one client's operations and return their results. Errors are recorded, and the client continues."""
+    results = []
+    for planned in schedule:
+        argument = MISSING if planned.argument is None else planned.argument
+        call = Call(planned.action, planned.key, planned.argument, planned.thread)
         try:
             with recorder.operation(
-                process=asked.thread, action=asked.action, key=asked.key, argument=argument
+                process=planned.thread, action=planned.action, key=planned.key, argument=argument
             ) as operation:
-                result = used.perform(None, call)
-                operation.result = used.answer(asked.action, result)
+                result = subject.perform(None, call)
+                operation.result = subject.answer(planned.action, result)
         except UsageError:
             raise
-        except Exception:  # noqa: BLE001, S112  # whatever went wrong has been recorded
+        except Exception:  # noqa: BLE001, S112  # noqa: BLE001, S112  # the recorder has recorded the error
             continue
-        answers.append(answer(result))
-    return answers
+        results.append(answer(result))
+    return results
 
 
-# --- what a verdict on a server is worth: one that is not there contradicts no model, nor does one that answers all alike
+# --- vacuity: a server that is down, or that always returns the same result, contradicts no model
 
 
 SLICES: Final = 10
-"""Into so many parts of equal length a run is divided, to show when operations succeeded."""
+"""The number of equal time slices in which successful operations are counted."""
 
 
 def answer(result: Any) -> str:
-    """What came back, as a text that is the same for the same answer."""
+    """Return a canonical string for a result, so that equal results compare equal."""
     try:
         return to_json(freeze(result))
-    except Exception:  # noqa: BLE001  # an acknowledgement may be anything
+    except Exception:  # noqa: BLE001  # noqa: BLE001  # an acknowledgment may be any object
         return repr(result)
 
 
-def weighed(verdict: Verdict, history: History, answers: Collection[str], *, reads: bool) -> Verdict:
-    """The verdict with what it rests on; undecided where nothing was proven.
+def weighed(verdict: Verdict, history: History, results: Collection[str], *, reads: bool) -> Verdict:
+    """Add success statistics to a verdict, and make it undecided if the run proves nothing.
 
     Args:
-        verdict: on that history.
-        history: what the clients saw, with times.
-        answers: what came back of each operation that succeeded, whatever the history makes of it.
-        reads: whether some operations ask for more than an acknowledgement.
+        verdict: The checker's verdict on `history`.
+        history: The client history, with times.
+        results: The raw result of each successful operation, even if the history omits it.
+        reads: Whether some operations return more than an acknowledgment.
     """
     ended = [event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}]
 
-    reason = _why_nothing(answers, ended, reads=reads)
+    reason = _why_nothing(results, ended, reads=reads)
     if reason:
         about = finding_of(verdict, consistency="", evidence={}, notes=())
         verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **about)
@@ -133,20 +135,20 @@ def weighed(verdict: Verdict, history: History, answers: Collection[str], *, rea
     return _with_successes(verdict, history[0].time or 0, ended)
 
 
-def _why_nothing(answers: Collection[str], ended: Sequence[Event], *, reads: bool) -> str:
-    """Why the answers prove nothing, whatever the model is; "" where they may."""
-    if not answers:
+def _why_nothing(results: Collection[str], ended: Sequence[Event], *, reads: bool) -> str:
+    """Return the reason why the results prove nothing under any model, or ""."""
+    if not results:
         return f"none of {len(ended)} operations succeeded"
-    if reads and len(set(answers)) == 1:
+    if reads and len(set(results)) == 1:
         return (
-            f"whatever was asked, the answer was {next(iter(answers))}, {len(answers)} times; "
-            "does the function return what the system answers?"
+            f"every operation returned {next(iter(results))}, {len(results)} times; "
+            "does the function return the system's response?"
         )
     return ""
 
 
 def _with_successes(verdict: Verdict, begin_ns: int, ended: Sequence[Event]) -> Verdict:
-    """The verdict, and when operations succeeded: a system that fell silent was put to the test only until then."""
+    """Add the times of successful operations. A system that stopped responding was only tested until then."""
     times = [event.time or 0 for event in ended if event.kind is Kind.OK]
     end_ns, last_ns = ended[-1].time or 0, max(times, default=begin_ns)
     slice_ns, silent_ns = (end_ns - begin_ns) // SLICES + 1, end_ns - last_ns
@@ -155,16 +157,16 @@ def _with_successes(verdict: Verdict, begin_ns: int, ended: Sequence[Event]) -> 
         counts[(time_ns - begin_ns) // slice_ns] += 1
     over_time = f"operations that succeeded in each tenth of the run: {' '.join(map(str, counts))}"
     notes = [over_time + (f"; none in the last {in_seconds(silent_ns)}" if silent_ns > slice_ns else "")]
-    in_vain = [event for event in ended if (event.time or 0) > last_ns]
-    if len(in_vain) > 1:
+    unsuccessful = [event for event in ended if (event.time or 0) > last_ns]
+    if len(unsuccessful) > 1:
         notes.append(
-            f"nothing succeeded in the last {in_seconds(silent_ns)}, in which {len(in_vain)} operations were tried: "
-            f"the verdict covers what came before; the first error then: {in_vain[0].error}"
+            f"nothing succeeded in the last {in_seconds(silent_ns)}, in which {len(unsuccessful)} operations were tried: "
+            f"the verdict covers what came before; the first error after that: {unsuccessful[0].error}"
         )
     evidence = {**verdict.evidence, "successes": counts, "slice_ns": slice_ns, "silent_ns": silent_ns}
     return replace(verdict, evidence=evidence, notes=(*verdict.notes, *(notes if times else ())))
 
 
 def in_seconds(time_ns: int) -> str:
-    """`1.250 s`."""
+    """Format a duration, as in `1.250 s`."""
     return f"{time_ns / 1_000_000_000:.3f} s"

@@ -1,4 +1,4 @@
-"""What the runs of an object rest on when none of them failed, and whether that proves anything."""
+"""Coverage of the runs of an object, which decides between upheld and undecided if no run failed."""
 
 from __future__ import annotations
 
@@ -14,20 +14,19 @@ from .testbed import JudgedRun
 
 @dataclass
 class Coverage:
-    """What was seen in runs of an object.
+    """Statistics over the runs of one object.
 
     Attributes:
-        subject: the object.
-        runs, operations: how many there were.
-        switches: how often a thread was switched inside of the object.
-        done: actions that succeeded.
-        entered: actions in which a thread could be switched.
-        is_answered: something was answered that could have been wrong.
-        error: the first one with which an operation refused.
-        away: where a thread waited for something that nobody sees.
-        doubt: why the first run that nobody could judge was not judged.
-        open: how many there were of these.
-        hanging: in how many of them threads waited for something that nobody sees, until nobody waited for them.
+        runs, operations: The totals.
+        switches: The number of thread switches inside the object.
+        done: The actions that succeeded.
+        entered: The actions that reached a switch point.
+        has_result: Whether some operation returned a value that could have been wrong.
+        error: The first expected exception.
+        away: Where a thread blocked outside the scheduler's control.
+        undecided_reason: The reason for the first undecided run.
+        open: The number of undecided runs.
+        hanging: The number of those in which threads stayed blocked outside the scheduler's control.
     """
 
     subject: Subject
@@ -43,11 +42,11 @@ class Coverage:
     open: int = 0
     hanging: int = 0
 
-    def add(self, seen: JudgedRun) -> None:
-        """Take a run that did not fail into account."""
-        execution = seen.execution
+    def add(self, checked: JudgedRun) -> None:
+        """Add a run that did not fail."""
+        execution = checked.execution
         self.runs += 1
-        self.operations += len(seen.plan.operations)
+        self.operations += len(checked.plan.operations)
         self.switches += sum(place is not None for place in execution.places)
         self.entered |= execution.entered
         for event in execution.events:
@@ -56,57 +55,59 @@ class Coverage:
                 self.is_answered = self.is_answered or not (isinstance(event.value, Missing) or event.value is None)
         self.error = self.error or execution.refused
         self.away = self.away or execution.away
-        if isinstance(seen.verdict, Undecided):
+        if isinstance(checked.verdict, Undecided):
             self.open += 1
             self.hanging += bool(execution.stuck)
-            self.doubt = self.doubt or seen.verdict.reason
+            self.doubt = self.doubt or checked.verdict.reason
 
     def verdict(self, *, threads: int, more: str = "Make more runs: --runs 1000") -> Upheld | Undecided:
-        """Upheld where something could have gone wrong. That no schedule fails is not said; how many were tried is.
+        """Return upheld if the runs could have failed. The verdict counts the schedules tried; it is not a proof.
 
         Args:
-            threads: how many used the object.
-            more: what to do where none of them was switched inside of it; "" where that proves something even so.
+            threads: The number of threads that used the object.
+            more: The advice if no thread was switched inside the object, or "" if the runs count even then.
         """
-        nothing = "" if self.hanging else self._nothing(threads, more)
-        told: dict[str, Any] = {
+        vacuous_reason = "" if self.hanging else self._why_vacuous(threads, more)
+        fields: dict[str, Any] = {
             "checker": "stress",
             "model": model_name(self.subject.model),
             "method": "switching threads",
             "operations": self.operations,
             "evidence": {"runs": self.runs, "switches": self.switches},
         }
-        if nothing or self.hanging or (self.open and self.open == self.runs):
+        if vacuous_reason or self.hanging or (self.open and self.open == self.runs):
             return Undecided(
-                f"nothing was proven: {nothing}" if nothing else self.doubt, is_vacuous=bool(nothing), **told
+                f"nothing was proven: {vacuous_reason}" if vacuous_reason else self.doubt,
+                is_vacuous=bool(vacuous_reason),
+                **fields,
             )
-        return Upheld(notes=tuple(self._notes()), **told)
+        return Upheld(notes=tuple(self._notes()), **fields)
 
-    def _nothing(self, threads: int, more: str) -> str:
-        """Why these runs prove nothing, and what to do; "" where they prove something."""
-        name, told = self.subject.name, acknowledgements(self.subject.model)
+    def _why_vacuous(self, threads: int, more: str) -> str:
+        """Return the reason why these runs prove nothing, with advice, or ""."""
+        name, writes = self.subject.name, acknowledgements(self.subject.model)
         first = f"; the first error: {self.error}" if self.error else ""
         if not self.runs:
-            return "no run was made. Say how many: --runs 1000"
+            return "no run was made. Set the number of runs: --runs 1000"
         if not self.done:
-            return f"no operation of {name} succeeded{first}. Make one that works, or translate with --invoke"
+            return f"no operation of {name} succeeded{first}. Pass a factory for a working object, or adapt it with --invoke"
         if not self.is_answered:
-            asked = " or ".join(action for action in self.subject.actions if action not in told)
-            return f"{name} never answered anything that could be wrong{first}. Name what tells what it holds: --call {asked}=METHOD"
-        if not self.done.intersection(told) and told.keys() & set(self.subject.actions):
-            changes = " or ".join(action for action in self.subject.actions if action in told)
-            return f"nothing ever changed {name}: no {changes} succeeded{first}. Make one that works, or translate with --invoke"
+            reads = " or ".join(action for action in self.subject.actions if action not in writes)
+            return f"{name} never returned a result that could be wrong{first}. Name a method that reads its state: --call {reads}=METHOD"
+        if not self.done.intersection(writes) and writes.keys() & set(self.subject.actions):
+            changes = " or ".join(action for action in self.subject.actions if action in writes)
+            return f"nothing ever changed {name}: no {changes} succeeded{first}. Pass a factory for a working object, or adapt it with --invoke"
         if not more:
             return ""
         if threads == 1:
-            return "one thread used the object alone. Let more of them share it: --threads 3"
+            return "only one thread used the object. Use more threads: --threads 3"
         if not self.entered:
             return (
-                f"no thread can be switched inside of {name}: what it does is written in C, or touches nothing that threads "
-                "share. Put your own code to the test that uses it"
+                f"no thread can be switched inside {name}: it is written in C or accesses no shared "
+                "state. Test your own code that uses it"
             )
         if not self.switches:
-            return f"no thread was switched inside of {name}. {more}"
+            return f"no thread was switched inside {name}. {more}"
         return ""
 
     def _notes(self) -> list[str]:
@@ -114,10 +115,10 @@ class Coverage:
         outside = sorted((self.done & self.subject.in_c) - self.entered)
         if outside:
             notes.append(
-                f"no thread can be switched inside of {' and '.join(outside)}: what {self.subject.name} does there is written in C"
+                f"no thread can be switched inside {' and '.join(outside)}: that part of {self.subject.name} is written in C"
             )
         if self.away:
-            notes.append(f"not all runs were controlled: a thread waited for what nobody can see, {self.away}")
+            notes.append(f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.away}")
         if self.open:
-            notes.append(f"{self.open} of {self.runs} runs could not be judged: {self.doubt}")
+            notes.append(f"{self.open} of {self.runs} runs could not be checked: {self.doubt}")
         return notes

@@ -1,4 +1,4 @@
-"""One run of a program: a new object, its threads, and the history of what they saw."""
+"""Runs one program: creates a new object, runs its threads, and records the history."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from .thread import Stuck, Thread
 
 @dataclass(frozen=True)
 class Raised:
-    """An exception that an operation came to.
+    """An exception raised by an operation.
 
     Attributes:
-        asked: the operation.
-        error: the exception.
-        where: in which line of the user.
+        operation: The operation.
+        error: The exception.
+        where: The location in the user's code.
     """
 
     asked: ThreadOperation
@@ -37,16 +37,16 @@ class Raised:
 
 @dataclass
 class StressRun:
-    """What came of a run.
+    """The recording of one run.
 
     Attributes:
-        events: what the threads saw.
-        switches, places: who stopped where, as the scheduler has it.
-        stuck: where threads were when none of them could go on.
-        raised: what went wrong in an operation that does not go wrong when nobody else is there, with its place.
-        refused: the first exception that is nothing new; "" where there was none.
-        entered: actions in which threads could be switched.
-        away: where a thread waited for something that nobody sees.
+        events: The history.
+        switches, places: The thread switches and their locations.
+        stuck: The position of each thread, if none could continue.
+        raised: The exceptions that the operations do not raise in a single thread.
+        refused: The first expected exception, or "".
+        entered: The actions that reached a switch point.
+        away: Where a thread blocked outside the scheduler's control.
     """
 
     events: list[Event] = field(default_factory=list)
@@ -60,108 +60,109 @@ class StressRun:
 
 
 def execute(subject: Subject, program: Sequence[ThreadOperation], scheduler: Scheduler) -> StressRun:
-    """Run a program on a new object; locks have to be `disguised`.
+    """Run a program on a new object. The locks must be patched (`locks.patch_modules`).
 
     Raises:
-        UsageError: an operation answers what cannot stand in a history.
+        UsageError: An operation returned a value that a history cannot hold.
     """
     run = _Run(subject, scheduler)
     with collector_paused():
         try:
-            run.crowd([run.make])
+            run.run_threads([run.make])
             for is_last in (False, True):
-                turns = [(at, asked) for at, asked in enumerate(program) if asked.last is is_last]
+                turns = [(at, operation) for at, operation in enumerate(program) if operation.last is is_last]
                 if turns and not scheduler.stuck:
-                    count = 1 + max(asked.thread for _, asked in turns)
-                    run.crowd([run.body([turn for turn in turns if turn[1].thread == each]) for each in range(count)])
+                    count = 1 + max(operation.thread for _, operation in turns)
+                    run.run_threads(
+                        [run.body([turn for turn in turns if turn[1].thread == each]) for each in range(count)]
+                    )
         finally:
             scheduler.close()
-    found = run.found
-    found.switches, found.places = scheduler.switches, scheduler.places
-    found.stuck, found.away = scheduler.stuck, scheduler.away
-    return found
+    result = run.result
+    result.switches, result.places = scheduler.switches, scheduler.places
+    result.stuck, result.away = scheduler.stuck, scheduler.away
+    return result
 
 
 class _Run:
     def __init__(self, subject: Subject, scheduler: Scheduler) -> None:
-        self.subject, self.scheduler, self.found = subject, scheduler, StressRun()
-        self._thing: object = None
+        self.subject, self.scheduler, self.result = subject, scheduler, StressRun()
+        self._instance: object = None
         self._problem: BaseException | None = None
 
-    def crowd(self, bodies: Sequence[Callable[[Thread], None]]) -> None:
-        """Let all threads do what they have to do."""
+    def run_threads(self, bodies: Sequence[Callable[[Thread], None]]) -> None:
         self.scheduler.run(bodies)
         if self._problem is not None:
             raise self._problem
 
     def make(self, _thread: Thread) -> None:
-        """Make the object, under control, since it may start threads of its own."""
+        """Create the object under the scheduler, because it may start its own threads."""
         try:
-            self._thing = self.subject.make()
-        except BaseException as problem:  # noqa: BLE001  # raised where the run was asked for
+            self._instance = self.subject.make()
+        except BaseException as problem:  # noqa: BLE001  # noqa: BLE001  # re-raised in the main thread
             self._end_if_over(problem)
             self._problem = problem
 
     def body(self, turns: Sequence[tuple[int, ThreadOperation]]) -> Callable[[Thread], None]:
-        """What one thread does."""
+        """Return the function that performs one thread's operations."""
 
         def body(thread: Thread) -> None:
-            for at, asked in turns:
+            for at, operation in turns:
                 thread.begin(at)
-                if not self._perform(thread, asked):
+                if not self._perform(thread, operation):
                     return
 
         return body
 
-    def _perform(self, thread: Thread, asked: ThreadOperation) -> bool:
-        """Perform and record one operation; False when its thread must not go on."""
-        call = Call(asked.action, asked.key, asked.argument)
-        self._record(asked, Kind.INVOKE, value=MISSING if asked.argument is None else asked.argument)
+    def _perform(self, thread: Thread, operation: ThreadOperation) -> bool:
+        """Perform and record one operation. Return False if the thread must stop."""
+        call = Call(operation.action, operation.key, operation.argument)
+        self._record(operation, Kind.INVOKE, value=MISSING if operation.argument is None else operation.argument)
         try:
             try:
                 with thread.watched():
-                    result = self.subject.perform(self._thing, call)
+                    result = self.subject.perform(self._instance, call)
             finally:
-                if thread.step > 1:  # the first one lies before the operation
-                    self.found.entered.add(asked.action)
-            answer = self.subject.answer(asked.action, result)
+                if thread.step > 1:  # the first switch point precedes the operation
+                    self.result.entered.add(operation.action)
+            value = self.subject.answer(operation.action, result)
         except UsageError as problem:
             self._problem = problem
             return False
-        except BaseException as error:  # noqa: BLE001  # the object's; it is part of what its clients see
+        except BaseException as error:  # noqa: BLE001  # noqa: BLE001  # raised by the object, so it is part of the history
             self._end_if_over(error)
-            return self._raised(asked, error)
-        self._record(asked, Kind.OK, value=answer)
+            return self._raised(operation, error)
+        self._record(operation, Kind.OK, value=value)
         return True
 
     def _end_if_over(self, error: BaseException) -> None:
-        """When the run is over, this is how its threads end, and nothing that the object did."""
+        """Re-raise `error` if the run is over: it then comes from stopping the thread, not from the object."""
         if self.scheduler.is_closed:
             raise error
 
-    def _raised(self, asked: ThreadOperation, error: BaseException) -> bool:
+    def _raised(self, operation: ThreadOperation, error: BaseException) -> bool:
         place = self.scheduler.points.raised(error)
-        raised = Raised(asked, error, f" {within(place)}" if place else "")
-        if type(error) in self.subject.refusals.get(asked.action, ()):
-            finds = self.subject.finds_nothing(asked.action)
+        raised = Raised(operation, error, f" {within(place)}" if place else "")
+        if type(error) in self.subject.refusals.get(operation.action, ()):
+            finds = self.subject.finds_nothing(operation.action)
             name = type(error).__name__
-            self._record(asked, Kind.OK if finds else Kind.FAIL, value=None if finds else MISSING, error=name)
-            self.found.refused = self.found.refused or str(raised)
+            self._record(operation, Kind.OK if finds else Kind.FAIL, value=None if finds else MISSING, error=name)
+            self.result.refused = self.result.refused or str(raised)
             return True
-        self._record(asked, Kind.INFO, error=described(error))
-        self.found.raised.append(raised)
+        self._record(operation, Kind.INFO, error=described(error))
+        self.result.raised.append(raised)
         return False
 
     def _record(
-        self, asked: ThreadOperation, kind: Kind, *, value: Value | Missing = MISSING, error: str | None = None
+        self, operation: ThreadOperation, kind: Kind, *, value: Value | Missing = MISSING, error: str | None = None
     ) -> None:
-        self.found.events.append(
+        self.result.events.append(
             Event(
-                index=len(self.found.events),
-                process=asked.thread,
+                index=len(self.result.events),
+                process=operation.thread,
                 kind=kind,
-                action=asked.action,
-                key=asked.key,
+                action=operation.action,
+                key=operation.key,
                 value=value,
                 error=error,
             )
@@ -169,5 +170,5 @@ class _Run:
 
 
 def described(error: BaseException) -> str:
-    """`IndexError: pop from an empty deque`."""
+    """Format an exception, as in `IndexError: pop from an empty deque`."""
     return f"{type(error).__name__}: {error}".removesuffix(": ")

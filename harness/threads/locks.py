@@ -1,6 +1,6 @@
-"""Locks that tell the scheduler when a thread waits, time that passes at once, and how code comes to use them.
+"""Locks that report waits to the scheduler, sleeps that take no real time, and the patching that installs them.
 
-Whatever `threading` and `queue` build (conditions, events, semaphores, queues) stands on locks, and so on these.
+Conditions, events, semaphores and queues in `threading` and `queue` are built on locks, so they are covered too.
 """
 
 from __future__ import annotations
@@ -29,56 +29,56 @@ REAL_TIME: Final = time.time
 
 
 Begin: TypeAlias = Callable[[Callable[[], None]], Any]
-"""Starts a thread that does what it is given; answers its identity or its handle."""
+"""Starts a thread that runs the given function, and returns its identifier or handle."""
 
 
 class Waiter(Protocol):
-    """A thread under control, as locks and `tracing` know it.
+    """A controlled thread, as seen by locks and `tracing`.
 
     Attributes:
-        is_done: it has come to its end.
+        is_done: Whether the thread has finished.
     """
 
     is_done: bool
 
     def at(self, place: Place, point: Point) -> None:
-        """It is about to perform an instruction before which it may be switched."""
+        """Handle a switch point that the thread is about to execute."""
         ...
 
     def place(self, frame: FrameType) -> Place | None:
-        """Where that frame is in the code of the object."""
+        """Return the innermost location of `frame` in the object's code."""
         ...
 
     def wait_for(self, lock: VisibleLock, timeout_s: float | None) -> bool:
-        """Let others run until the lock is free; False when the time is over."""
+        """Run other threads until the lock is free. Return False on timeout."""
         ...
 
     def sleep(self, duration_s: float) -> None:
-        """Let others run, and come back that much later."""
+        """Run other threads, and advance the virtual time by `duration_s`."""
         ...
 
     def start_another(self, function: Callable[[], object], begin: Begin) -> Any:
-        """Start a thread that is under control, too; answers what `begin` does."""
+        """Start another controlled thread, and return the result of `begin`."""
         ...
 
     def held_to_the_end(self) -> VisibleLock:
-        """A lock that is free when the thread has ended."""
+        """Return a lock that is released when the thread finishes."""
         ...
 
 
 WAITERS: Final[dict[int, Waiter]] = {}
-"""Threads under control, by their identity; to all others a lock is a lock, and time passes."""
+"""The controlled threads, by identifier. For all other threads, locks and time behave normally."""
 
 SKIPPED: Final = [0.0]
-"""The seconds that threads under control have slept or waited, without anybody having spent them."""
+"""The total virtual seconds that controlled threads have slept or waited."""
 
 
 class VisibleLock:
-    """`threading.Lock`, with which a thread under control waits where the scheduler sees it.
+    """A replacement for `threading.Lock` that reports waits to the scheduler.
 
     Attributes:
-        taken: which thread under control took it last, and where.
-        ends: the thread that gives it back at its end, if it is for that.
+        taken: The controlled thread that acquired it last, and where.
+        ends: For a lock used by `join`, the name of the thread that releases it on finishing.
     """
 
     def __init__(self) -> None:
@@ -88,19 +88,18 @@ class VisibleLock:
         self.release = self._lock.release
         self.locked = self._lock.locked
 
-    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:  # noqa: FBT001, FBT002  # as `threading` has it
-        """Take the lock; False when it was not to be had in time."""
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:  # noqa: FBT001, FBT002  # noqa: FBT001, FBT002  # the signature of `threading.Lock`
         waiter = WAITERS.get(_thread.get_ident())
         if waiter is None:
             return self._lock.acquire(blocking, timeout)
         while not self._lock.acquire(blocking=False):
             if not blocking or not waiter.wait_for(self, None if timeout < 0 else timeout):
                 return False
-        self.taken = waiter, waiter.place(sys._getframe())  # noqa: SLF001  # there is no other way to one's own frame
+        self.taken = waiter, waiter.place(sys._getframe())  # noqa: SLF001  # noqa: SLF001  # the only fast way to get the current frame
         return True
 
     def reset(self, *, is_taken: bool) -> None:
-        """Let it be taken, or not, whoever has it."""
+        """Force the lock into the given state, regardless of its holder."""
         if is_taken:
             self._lock.acquire(blocking=False)
         elif self.locked():
@@ -114,11 +113,11 @@ class VisibleLock:
         self.release()
 
     def _at_fork_reinit(self) -> None:
-        self.__init__()  # type: ignore[misc]  # what `threading` asks of a lock after a fork: to be a new one
+        self.__init__()  # type: ignore[misc]  # type: ignore[misc]  # `threading` expects a fresh lock after a fork
 
 
 def sleep(duration_s: float) -> None:
-    """`time.sleep`, during which others run."""
+    """Replace `time.sleep`: other threads run in the meantime."""
     waiter = WAITERS.get(_thread.get_ident())
     if waiter is None:
         REAL_SLEEP(duration_s)
@@ -127,17 +126,17 @@ def sleep(duration_s: float) -> None:
 
 
 def monotonic() -> float:
-    """`time.monotonic`, with the time that nobody spent."""
+    """Replace `time.monotonic`, adding the skipped time."""
     return REAL_MONOTONIC() + SKIPPED[0]
 
 
 def now() -> float:
-    """`time.time`, likewise."""
+    """Replace `time.time`, adding the skipped time."""
     return REAL_TIME() + SKIPPED[0]
 
 
 def start(function: Callable[..., object], arguments: tuple[Any, ...], named: Mapping[str, Any] | None = None) -> Any:
-    """`_thread.start_new_thread`, by which a thread under control starts another one."""
+    """Replace `_thread.start_new_thread`, so that threads started by a controlled thread are also controlled."""
     waiter = WAITERS.get(_thread.get_ident())
     if waiter is None:
         return REAL_START(function, arguments, dict(named or {}))
@@ -145,19 +144,18 @@ def start(function: Callable[..., object], arguments: tuple[Any, ...], named: Ma
 
 
 def launch(body: Callable[[], None]) -> int:
-    """Start a thread."""
     return REAL_START(body, ())
 
 
-def start_joinable(function: Callable[[], object], handle: Any = None, daemon: bool = True) -> Any:  # noqa: FBT001, FBT002  # as `_thread` has it
-    """`_thread.start_joinable_thread`, which `threading` uses from 3.13 on."""
+def start_joinable(function: Callable[[], object], handle: Any = None, daemon: bool = True) -> Any:  # noqa: FBT001, FBT002  # noqa: FBT001, FBT002  # the signature in `_thread`
+    """Replace `_thread.start_joinable_thread`, which `threading` uses since Python 3.13."""
     waiter = WAITERS.get(_thread.get_ident())
     real = partial(REAL_JOINABLE, handle=handle, daemon=daemon)
     return real(function) if waiter is None else waiter.start_another(function, real)
 
 
 def sentinel() -> Any:
-    """The lock by which `threading` joins the thread that asks for it."""
+    """Return the lock that `threading` uses to join the calling thread."""
     waiter = WAITERS.get(_thread.get_ident())
     return REAL_SENTINEL() if waiter is None else waiter.held_to_the_end()
 
@@ -165,14 +163,14 @@ def sentinel() -> Any:
 DISGUISES: Final[Sequence[tuple[Any, Any]]] = (
     (REAL_LOCK, VisibleLock),
     (threading.Lock, VisibleLock),
-    (threading.RLock, threading._RLock),  # noqa: SLF001  # the reentrant lock in Python, which stands on a plain one
+    (threading.RLock, threading._RLock),  # noqa: SLF001  # noqa: SLF001  # the Python version, which is built on a plain lock
     (REAL_SLEEP, sleep),
     (REAL_MONOTONIC, monotonic),
     (REAL_TIME, now),
     (REAL_START, start),
     (REAL_JOINABLE, start_joinable),
     (REAL_SENTINEL, sentinel),
-    (queue.SimpleQueue, queue._PySimpleQueue),  # type: ignore[attr-defined]  # noqa: SLF001  # likewise in Python
+    (queue.SimpleQueue, queue._PySimpleQueue),  # type: ignore[attr-defined]  # noqa: SLF001  # type: ignore[attr-defined]  # noqa: SLF001  # the Python version
 )
 
 
@@ -183,19 +181,21 @@ MADE: Final[Mapping[type, Callable[[], Any]]] = {
     type(threading.RLock()): threading._RLock,  # noqa: SLF001  # as above
     queue.SimpleQueue: queue._PySimpleQueue,  # type: ignore[attr-defined]  # noqa: SLF001  # as above
 }
-"""What somebody made before, and what makes such a thing here."""
+"""For each type of existing lock or queue, the factory of its replacement."""
 
 Visible: TypeAlias = Callable[[Any], Any]
-"""Answers what threads under control should find in the place of a value; most often the value."""
+"""Returns the replacement that controlled threads should see for a value. Most values are returned unchanged."""
 
 
 def visibly() -> Visible:
-    """The same thing for the same value, wherever it is found."""
-    made: dict[int, tuple[Any, Any]] = {}  # with the value, so that no other one gets its id
+    """Return a substitution function that always maps the same object to the same replacement."""
+    made: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
 
-    def visible(value: Any) -> Any:
-        if type(value) is BuiltinMethodType and type(value.__self__) in MADE:  # a condition holds those of its lock
-            owner = visible(value.__self__)
+    def substitute(value: Any) -> Any:
+        if (
+            type(value) is BuiltinMethodType and type(value.__self__) in MADE
+        ):  # a condition holds its lock's bound methods
+            owner = substitute(value.__self__)
             return value if owner is value.__self__ else getattr(owner, value.__name__)
         if id(value) in NAMED:
             return NAMED[id(value)]
@@ -205,33 +205,33 @@ def visibly() -> Visible:
             made[id(value)] = value, MADE[type(value)]()
         return made[id(value)][1]
 
-    return visible
+    return substitute
 
 
-def _is_in_use(thing: Any) -> bool:
-    """Whether a lock is taken, or a queue holds something; who waits for it would wait for ever."""
-    return not thing.empty() if isinstance(thing, queue.SimpleQueue) else repr(thing).startswith("<locked")
+def _is_in_use(value: Any) -> bool:
+    """Return whether a lock is held or a queue is not empty. Replacing it would make its waiters block forever."""
+    return not value.empty() if isinstance(value, queue.SimpleQueue) else repr(value).startswith("<locked")
 
 
 def _without_ends(hook: Callable[[Any], object], arguments: Any) -> None:
-    """Who is told of exceptions in threads, as pytest is, need not know how a run ends."""
+    """Forward thread exceptions to `hook` (pytest's, for example), except the SystemExit that ends a run."""
     if arguments.exc_type is not SystemExit:
         hook(arguments)
 
 
 @contextmanager
-def disguised(visible: Visible, modules: Iterable[ModuleType]) -> Iterator[None]:
-    """Let `threading`, `queue`, `time` and these modules find what is here, under the names that they know."""
-    handlers = [vars(handler) for handler in (each() for each in logging._handlerList) if handler]  # type: ignore[attr-defined]  # noqa: SLF001  # they call code of users, with their locks taken
+def disguised(substitute: Visible, modules: Iterable[ModuleType]) -> Iterator[None]:
+    """Patch `threading`, `queue`, `time` and `modules` to use the replacements for the duration of the block."""
+    handlers = [vars(handler) for handler in (each() for each in logging._handlerList) if handler]  # type: ignore[attr-defined]  # noqa: SLF001  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
     places = [vars(module) for module in (threading, queue, time, *modules)]
     before: list[tuple[dict[str, Any], str, Any]] = [(vars(threading), "excepthook", threading.excepthook)]
     threading.excepthook = partial(_without_ends, threading.excepthook)
     pools = logging.getLogger("concurrent.futures")
-    was_disabled, pools.disabled = pools.disabled, True  # a worker whose run is over would say so
+    was_disabled, pools.disabled = pools.disabled, True  # workers would log an error when the run ends
     try:
         for variables in (*places, *handlers):
             for name, value in list(variables.items()):
-                other = visible(value)
+                other = substitute(value)
                 if other is not value:
                     before.append((variables, name, value))
                     variables[name] = other

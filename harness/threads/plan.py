@@ -1,4 +1,4 @@
-"""The plan of a stressed object: what each thread asks for, and where it stops to let another one run."""
+"""Plans for thread tests: the operations of each thread, and the points at which threads are switched."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     """One operation of a plan.
 
     Attributes:
-        thread: who asks for it, from 0; a thread asks in the order of the plan.
-        action, key, argument: as in `specs.model.Call`.
-        last: only when all threads are through with the others.
+        thread: The thread that performs it, numbered from 0. Each thread follows the order of the plan.
+        action, key, argument: As in `specs.model.Call`.
+        last: Whether it runs only after all threads have finished their other operations.
     """
 
     thread: int
@@ -32,13 +32,14 @@ class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Switch(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A thread stops, and another one runs.
+    """A switch from one thread to another.
 
     Attributes:
-        operation: what it stops in, by its place in the plan; a thread that the object started itself is -1, -2, ...
-        step: where: it passes that many points at which threads may be switched (`points`), and stops at the next.
-        to: the thread that runs instead; those of the object likewise.
-        before: the same place for people.
+        operation: The index of the interrupted operation in the plan, or -1, -2, ... for a thread that the object
+            started.
+        step: The thread passes this many switch points (`points`) and stops at the next.
+        to: The thread that runs next. The object's own threads are negative.
+        before: A description of the location, for display.
     """
 
     operation: int
@@ -48,16 +49,16 @@ class Switch(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """What it takes to see the same thing again.
+    """Everything needed to reproduce a run.
 
     Attributes:
-        upheld: the version of this format.
-        factory: where the object comes from, `module:name` or `file.py:name`; "" where nobody else can reach it.
-        model: what it is held against: a name, or where it comes from.
-        calls: the method of each action, where the user named it.
-        invoke: where the function that performs operations comes from, if the user has one.
-        operations, switches: what happens.
-        anomaly: the kind of anomaly that it shows.
+        upheld: The format version.
+        factory: The location of the factory, `module:name` or `file.py:name`, or "" if it cannot be imported.
+        model: The name or location of the model.
+        calls: The method for each action, if the user named it.
+        invoke: The location of the user's function that performs operations, if any.
+        operations, switches: The operations and the schedule.
+        anomaly: The kind of anomaly that the run shows.
     """
 
     upheld: int = 1
@@ -71,46 +72,46 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 Script: TypeAlias = Callable[[int, int, Collection[int]], int | None]
-"""Told the operation and the step of the running thread, and all threads, it says who is to run instead; None: nobody."""
+"""Given the running thread's operation and step, and all threads, returns the thread to switch to, or None."""
 
 
 def thread_name(number: int) -> str:
-    """`thread 0`; those that the object starts itself are -1, -2, ..."""
+    """Return a thread's display name. Negative numbers are threads that the object started."""
     return f"thread {number}" if number >= 0 else f"the object's own thread {-number}"
 
 
 def script_of(switches: tuple[Switch, ...]) -> Script:
-    """The switches of a plan, and no others."""
+    """Return a script that makes exactly these switches."""
     wanted = {(switch.operation, switch.step): switch.to for switch in switches}
     return lambda operation, step, _threads: wanted.get((operation, step))
 
 
 def write_stress_plan(plan: StressPlan) -> bytes:
-    """The plan as JSON; the same plan gives the same bytes."""
+    """Encode the plan as JSON. Equal plans give equal bytes."""
     return msgspec.json.format(msgspec.json.encode(plan, enc_hook=plain)) + b"\n"
 
 
 def read_stress_plan(path: Path) -> StressPlan:
-    """The plan in a file.
+    """Read a plan from a file.
 
     Raises:
-        UsageError: the file cannot be read, or holds no such plan.
+        UsageError: The file cannot be read or is not a plan for threads.
     """
     return read_as(StressPlan, path, "upheld stress")
 
 
-# --- drawn: a few operations for each thread, and at the end whatever tells what the object holds
+# --- generation: a few operations per thread, followed by reads of the final state
 
 KEYS: Final = ("x", "y")
 KEYED: Final = frozenset({"get", "put", "delete"})
-"""A model with such an action is about objects by key."""
+"""The actions that mark a model as keyed."""
 
 BURST: Final = 16
-"""So many values are put into an object without taking any out, to learn how it refuses when it is full."""
+"""The number of values added without removing any, to learn how a full object rejects them."""
 
 
 def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[ThreadOperation, ...]:
-    """A program for so many threads, of one to so many operations each; values are unique."""
+    """Generate a program with 1 to `operations` operations per thread. Values are unique."""
     values = count(1)
     keys = KEYS[: 1 + rng.below(2)] if KEYED & subject.model.actions else (None,)
     drawn = [
@@ -122,7 +123,7 @@ def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[
 
 
 def of_action(subject: Subject, action: str, thread: int, key: str | None, number: int) -> ThreadOperation:
-    """An operation with a value that no other has; a cas expects the value before it."""
+    """Return an operation with the unique value for `number`. A cas expects the preceding value."""
     argument: Any = None
     if action == "cas":
         argument = (_value(subject, number - 1), _value(subject, number))
@@ -132,14 +133,14 @@ def of_action(subject: Subject, action: str, thread: int, key: str | None, numbe
 
 
 def _value(subject: Subject, number: int) -> Any:
-    """A value that the model takes; 0 stands for nothing."""
+    """Return a value that the model accepts. The number 0 maps to None."""
     if "append" in subject.actions:
         return f"{number};" if number else None
     return number or None
 
 
 def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) -> Iterator[ThreadOperation]:
-    """What tells the end: each action that answers, once if it changes nothing, else until nothing can be left."""
+    """Yield reads of the final state: a pure action once, and a removing action until the object must be empty."""
     for key in keys:
         for action in subject.actions:
             if action not in acknowledgements(subject.model):
@@ -148,10 +149,10 @@ def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) 
 
 
 def rehearsals(subject: Subject) -> Iterator[tuple[ThreadOperation, ...]]:
-    """What one thread asks for alone: every action in turn, until nothing is left; then as much as an object has to hold."""
+    """Yield the single-threaded programs: every action in turn until the object is empty, then a burst of additions."""
     adds = [action for action in subject.actions if action in acknowledgements(subject.model)]
-    answers = [action for action in subject.actions if action not in adds]
+    reads = [action for action in subject.actions if action not in adds]
     keys = (KEYS[0],) if KEYED & subject.model.actions else (None,)
-    for asked in ([*adds, *answers] * 2, adds * BURST):
-        program = [of_action(subject, action, 0, keys[0], at) for at, action in enumerate(asked, 1)]
+    for actions in ([*adds, *reads] * 2, adds * BURST):
+        program = [of_action(subject, action, 0, keys[0], at) for at, action in enumerate(actions, 1)]
         yield (*program, *final_reads(subject, keys, len(program)))

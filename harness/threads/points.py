@@ -1,6 +1,6 @@
-"""Where threads may be switched: before each instruction of the user's code that sees or changes what others share.
+"""Switch points: the bytecode instructions in the user's code that read or write shared state.
 
-Between two such instructions a thread works with its own variables, so a switch there would show nothing new.
+Between two such instructions a thread only uses its local variables, so a switch there cannot change the outcome.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from types import CodeType, FrameType, FunctionType
 from typing import Final, NamedTuple, TypeAlias
 
 Place: TypeAlias = tuple[CodeType, int]
-"""Code, and the offset of an instruction in it."""
+"""A code object and the offset of an instruction in it."""
 
 SHARED: Final = {
     "LOAD_ATTR": "reads .{}",
@@ -38,32 +38,32 @@ SHARED: Final = {
     "CALL": "calls a function",
     "CALL_KW": "calls a function",
     "CALL_FUNCTION_EX": "calls a function",
-    "JUMP_BACKWARD": "goes round again",
+    "JUMP_BACKWARD": "starts the next iteration",
 }
-"""The instructions, and what a thread does with them next."""
+"""The instructions that are switch points, each with a description."""
 
 OPERATORS: Final = {"=": "changes it in place", "[]": "reads an item"}
-"""By how a BINARY_OP ends: those that see or change more than two numbers."""
+"""The BINARY_OP instructions that are switch points, by the suffix of their operator."""
 
 LOOKS_UP: Final = ("RESUME", "CALL")
-"""How the instructions begin after which CPython looks whether another thread wants its global lock; it does so at jumps
-backward, too."""
+"""The prefixes of instructions after which CPython may release the GIL. It also does so at backward jumps."""
 
 HAS_GLOBAL_LOCK: Final[bool] = getattr(sys, "_is_gil_enabled", lambda: True)()
 
 STANDARD: Final = tuple(os.path.join(sysconfig.get_path(name), "") for name in ("stdlib", "platstdlib"))  # noqa: PTH118  # with the separator
 INSTALLED: Final = ("site-packages", "dist-packages")
-"""Folders that may lie in that of the standard library, and hold what others wrote."""
+"""Folders that may be inside the standard library's folder, but hold third-party code."""
 
 OURS: Final = Path(__file__).parents[2]
 
 
 class Point(NamedTuple):
-    """A place where threads may be switched.
+    """A point at which threads may be switched.
 
     Attributes:
-        does: what the thread does next.
-        is_usual: this interpreter may switch threads here by itself; elsewhere only one without a global lock does.
+        does: A description of the thread's next action.
+        is_usual: Whether this interpreter can switch threads here by itself. Other points require a free-threaded
+            build.
     """
 
     does: str
@@ -71,36 +71,36 @@ class Point(NamedTuple):
 
 
 class Points:
-    """The points in all code that runs for an object.
+    """The switch points in all code that runs for an object.
 
-    Its class, the classes that this one stands on, and whatever they delegate to: wherever that lies, and if it lies in no
-    file. Left out are upheld and the standard library, but for classes of the object itself.
+    This covers its class, the base classes and everything that they call, including code that has no file. upheld and
+    the standard library are excluded, except for the object's own classes.
     """
 
     def __init__(self) -> None:
         self._known: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
 
-    def look_into(self, thing: object) -> None:
-        """Look into this object's class, and those that it stands on, even where they belong to the standard library."""
-        for each in type(thing).__mro__:
+    def look_into(self, instance: object) -> None:
+        """Include the object's class and its base classes, even if they belong to the standard library."""
+        for each in type(instance).__mro__:
             for code in codes(vars(each).values()):
                 self._known[id(code)] = code, _shared(code)
 
     def of(self, code: CodeType) -> dict[int, Point] | None:
-        """By the offset of the instruction; None for the code of others."""
+        """Return the switch points by instruction offset, or None if the code is excluded."""
         try:
             return self._known[id(code)][1]
         except KeyError:
             found = _shared(code) if is_own(code.co_filename) else None
-            self._known[id(code)] = code, found  # with the code, so that no other one gets its id
+            self._known[id(code)] = code, found  # holds the code, so that its id is not reused
             return found
 
     def words(self, place: Place) -> str:
-        """`counter.py:12 (self.total = total + 1), before it sets .total`."""
+        """Describe a switch point, as in `counter.py:12 (self.total = total + 1), before it sets .total`."""
         return f"{_line(place)}, before it {self.at(place).does}"
 
     def raised(self, error: BaseException) -> Place | None:
-        """Where in the code of the object an exception came up; None: nowhere."""
+        """Return the innermost location in the object's code through which `error` passed, or None."""
         found, traceback = None, error.__traceback__
         while traceback is not None:
             code = traceback.tb_frame.f_code
@@ -109,21 +109,20 @@ class Points:
         return found
 
     def at(self, place: Place) -> Point:
-        """The point at a place where a thread was switched."""
         code, offset = place
         return (self.of(code) or {})[offset]
 
     def innermost(self, frame: FrameType | None) -> Place | None:
-        """Where a thread is in the code of the object; None: nowhere."""
+        """Return the innermost location of a stack in the object's code, or None."""
         while frame is not None and self.of(frame.f_code) is None:
             frame = frame.f_back
         return None if frame is None else (frame.f_code, frame.f_lasti)
 
 
 def is_own(file: str) -> bool:
-    """Whether the code in this file belongs to users, or to libraries that they have installed."""
+    """Return whether a file belongs to the user or to a third-party library."""
     if file.startswith("<"):
-        return not file.startswith("<frozen ")  # the rest was generated, or typed in
+        return not file.startswith("<frozen ")  # anything else is generated or interactive code
     standard = next((folder for folder in STANDARD if file.startswith(folder)), None)
     if standard is not None and not file.removeprefix(standard).startswith(INSTALLED):
         return False
@@ -131,13 +130,13 @@ def is_own(file: str) -> bool:
 
 
 def is_own_module(name: str) -> bool:
-    """The same of a module by its name; one without a file was typed in, or made by a program."""
+    """Apply `is_user_file` to a module. A module without a file is user code unless it is in the standard library."""
     file = getattr(sys.modules.get(name), "__file__", None)
     return is_own(file) if file else name.partition(".")[0] not in sys.stdlib_module_names
 
 
 def _is_ours(file: Path) -> bool:
-    """Whether it is a module of upheld; what else lies in its folder, such as tests, is not."""
+    """Return whether a file is a module of upheld. Other files in its folder, such as tests, are not."""
     if not file.is_relative_to(OURS):
         return False
     parts = file.relative_to(OURS).with_suffix("").parts
@@ -146,7 +145,7 @@ def _is_ours(file: Path) -> bool:
 
 
 def codes(values: Iterable[object]) -> Iterator[CodeType]:
-    """The code of functions, properties and other descriptors, and that of functions in them."""
+    """Yield the code objects of functions, properties and other descriptors, including nested functions."""
     for value in values:
         if isinstance(value, CodeType):
             yield value
@@ -159,12 +158,12 @@ def codes(values: Iterable[object]) -> Iterator[CodeType]:
 
 
 def within(place: Place | None) -> str:
-    """`in transfer at bank.py:12 (with self.lock:)`."""
-    return "in code of others" if place is None else f"in {place[0].co_name} at {_line(place)}"
+    """Describe a location, as in `in transfer at bank.py:12 (with self.lock:)`."""
+    return "in external code" if place is None else f"in {place[0].co_name} at {_line(place)}"
 
 
 def _line(place: Place) -> str:
-    """`bank.py:12 (with self.lock:)`; generated code has no text."""
+    """Format a source line, as in `bank.py:12 (with self.lock:)`. Generated code has no source text."""
     code, offset = place
     line = next((line for begin, end, line in code.co_lines() if begin <= offset < end), None) or 0
     text = linecache.getline(code.co_filename, line).strip()
@@ -172,7 +171,7 @@ def _line(place: Place) -> str:
 
 
 def _shared(code: CodeType) -> dict[int, Point]:
-    """The points of some code; jumps carry along whether the interpreter has looked up since the last one."""
+    """Return the switch points of `code`. Whether the GIL could have been released is propagated along jumps."""
     instructions = list(dis.get_instructions(code))
     looked = {each.argval for each in instructions if "BACKWARD" in each.opname}
     found, is_usual = {}, True
@@ -188,7 +187,7 @@ def _shared(code: CodeType) -> dict[int, Point]:
 
 
 def _does(instruction: dis.Instruction) -> str:
-    """What a thread does with this instruction that others may see, or that depends on them; "" for anything else."""
+    """Describe the instruction's access to shared state, or return "" if it has none."""
     if instruction.opname == "BINARY_OP":
         return next((words for end, words in OPERATORS.items() if instruction.argrepr.endswith(end)), "")
     return SHARED.get(instruction.opname, "").format(instruction.argval)

@@ -1,4 +1,4 @@
-"""All that has to be ready before the first run: the object is found and looked at, and what it uses is under control."""
+"""Setup before the first run: finds and inspects the object, and puts its locks and threads under control."""
 
 from __future__ import annotations
 
@@ -31,44 +31,47 @@ LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platst
 def prepared(
     factory: Any, model: Model[Any] | str, calls: Mapping[str, str], invoke: Invoke | str | None
 ) -> Iterator[Testbed]:
-    """Runs of this object can be made inside of the block; the arguments are those of `campaign.stress`.
+    """Yield a testbed for the object. The arguments are those of `campaign.stress`.
 
     Raises:
-        UsageError: the object cannot be made or found, or has no methods for the model.
+        UsageError: The object cannot be found or created, or has no methods for the model.
     """
     given = fetch(factory) if isinstance(factory, str) else factory
     performs = fetch(invoke) if isinstance(invoke, str) else invoke
     make = given if callable(given) else lambda: given
-    held = model_of(model)
+    resolved_model = model_of(model)
     blank = StressPlan(
         factory=source_of(factory),
-        model=source_of(model) if isinstance(model, str) else model_name(held),
+        model=source_of(model) if isinstance(model, str) else model_name(resolved_model),
         calls=dict(calls),
         invoke="" if invoke is None else source_of(invoke),
     )
-    points, visible = Points(), visibly()
+    points, substitute = Points(), visibly()
     own = [module for name, module in sorted(sys.modules.items()) if is_own_module(name)]
-    surroundings = Surroundings(visible)
-    with monitored(points), disguised(visible, [*own, pools]), surroundings.borrowed():
+    surroundings = Surroundings(substitute)
+    with monitored(points), disguised(substitute, [*own, pools]), surroundings.borrowed():
         surroundings.reach(given, performs)
-        thing, other = _made(make, points), _made(make, points)
+        instance, other = _made(make, points), _made(make, points)
         surroundings.restore()
-        surroundings.reach(type(thing), thing if other is thing else None)
-        points.look_into(thing)
+        surroundings.reach(type(instance), instance if other is instance else None)
+        points.look_into(instance)
         yield Testbed(
-            subject=subject(make, thing, held, calls, performs), points=points, blank=blank, surroundings=surroundings
+            subject=subject(make, instance, resolved_model, calls, performs),
+            points=points,
+            blank=blank,
+            surroundings=surroundings,
         )
 
 
 def _made(make: Callable[[], Any], points: Points) -> Any:
-    """An object to look at; threads that it starts end at once, as they do after a run."""
-    things: list[Any] = []
+    """Create an instance for inspection. Any threads that it starts are stopped immediately, as after a run."""
+    instances: list[Any] = []
     problems: list[BaseException] = []
 
     def body(_thread: Thread) -> None:
         try:
-            things.append(make())
-        except Exception as problem:  # noqa: BLE001  # raised below, where somebody hears it
+            instances.append(make())
+        except Exception as problem:  # noqa: BLE001  # noqa: BLE001  # re-raised below, in the main thread
             problems.append(problem)
 
     scheduler = Scheduler(lambda *_: None, points)
@@ -77,31 +80,31 @@ def _made(make: Callable[[], Any], points: Points) -> Any:
     finally:
         scheduler.close()
     if problems:
-        raise UsageError(f"the object cannot be made: {described(problems[0])}") from problems[0]
-    if not things:
-        raise UsageError(f"the object cannot be made: {'; '.join(each.words for each in scheduler.stuck)}")
-    return things[0]
+        raise UsageError(f"cannot create the object: {described(problems[0])}") from problems[0]
+    if not instances:
+        raise UsageError(f"cannot create the object: {'; '.join(each.words for each in scheduler.stuck)}")
+    return instances[0]
 
 
-def source_of(thing: Any) -> str:
-    """How another process finds this, in whatever folder it is: what a text names, a class or a function.
+def source_of(target: Any) -> str:
+    """Return a location from which another process, in any folder, can import a class, function or named source.
 
-    "" where it cannot, as with what a function has made.
+    Return "" if there is none, as for a definition that is local to a function.
     """
-    if isinstance(thing, str):
-        origin, _, name = thing.rpartition(":")
+    if isinstance(target, str):
+        origin, _, name = target.rpartition(":")
         if not origin or origin.endswith(".py"):
             return f"{Path(origin).resolve()}:{name}" if origin else name
         module = sys.modules.get(origin)
     else:
         name, module = (
-            getattr(thing, "__qualname__", "<none>"),
-            sys.modules.get(getattr(thing, "__module__", None) or ""),
+            getattr(target, "__qualname__", "<none>"),
+            sys.modules.get(getattr(target, "__module__", None) or ""),
         )
     if module is None or "<" in name:
         return ""
     file = getattr(module, "__file__", None)
-    if file is None and module.__name__ == "__main__":  # typed in, and gone when the session ends
+    if file is None and module.__name__ == "__main__":  # defined interactively
         return ""
     if file is None or "." in module.__name__ or file.startswith(LIBRARIES):
         return f"{module.__name__}:{name}"

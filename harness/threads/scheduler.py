@@ -1,8 +1,9 @@
-"""Runs threads one at a time, and decides at each point who goes on.
+"""A cooperative scheduler that runs one thread at a time, and picks the next thread at each switch point.
 
-A thread runs until the script says otherwise, until it waits, or until it ends; then the next in turn runs. So a run is a
-function of its script, as long as threads wait for locks, conditions, queues or time. One that waits for anything else (a
-socket, a lock made in C) is noticed because nothing moves; the others go on without it, and the run is no longer controlled.
+A thread runs until the script switches it, or until it waits or finishes; then the next thread runs, in round-robin
+order. A run is therefore a function of its script, as long as threads only wait for locks, conditions, queues or time.
+A thread that blocks on anything else (a socket, a lock created in C) is detected by its lack of progress. The others
+then continue without it, and the run is no longer controlled.
 """
 
 from __future__ import annotations
@@ -18,35 +19,35 @@ from .thread import Stuck, Thread, stuck
 
 POLL_S: Final = 0.02
 PATIENCE: Final = 3
-"""So many polls without a sign of life, and the running thread is taken to wait for something that nobody sees."""
+"""The number of polls without progress after which the running thread counts as blocked outside the scheduler."""
 
 HANG_POLLS: Final = 100
-"""After so many polls without a sign of life from any thread, the object hangs."""
+"""The number of polls without progress in any thread after which the object counts as hanging."""
 
 ROUND: Final = 1_000
-"""After so many points in one operation a thread lets others run: it may go round until one of them does something."""
+"""A thread yields after this many switch points in one operation, because it may be spinning on another thread."""
 
 STEPS_MAX: Final = 20_000
-"""After so many points in one operation a thread is taken to go round for ever, unless somebody else can still change that."""
+"""The number of switch points in one operation after which a thread counts as looping forever, if no other can run."""
 
 MOVES_MAX: Final = 2_000_000
-"""After so many points in all a run is over, whoever goes round."""
+"""The maximum total number of switch points in a run."""
 
 
 class Scheduler:
-    """The threads of one run: those that use the object, in one crowd after the other, and those that it starts itself.
+    """Schedules the threads of one run: successive groups of client threads, and the threads that the object starts.
 
     Args:
-        script: who runs.
-        points: where it is asked.
-        is_usual: only where this interpreter may switch threads by itself.
+        script: Decides the switches.
+        points: The switch points at which the script is consulted.
+        is_usual: Whether to switch only at points where this interpreter can do so by itself.
 
     Attributes:
-        switches: what happened, as the script of another run.
-        places: where each of them was; None between operations.
-        stuck: where each thread was when none could go on; empty as long as all come to their end.
-        away: where a thread waited for something that nobody sees; "" while the run is controlled.
-        is_closed: the run is over, and threads that still live end.
+        switches: The switches made, which can be replayed as a script.
+        places: The location of each switch, or None if it was between operations.
+        stuck: The position of each thread if none could continue. Otherwise empty.
+        away: Where a thread blocked outside the scheduler's control, or "".
+        is_closed: Whether the run is over, so that remaining threads must exit.
     """
 
     def __init__(self, script: Script, points: Points, *, is_usual: bool = False) -> None:
@@ -66,7 +67,7 @@ class Scheduler:
         self._others = frozenset(sys._current_frames())  # noqa: SLF001  # there is no other list of all threads
 
     def run(self, bodies: Sequence[Callable[[Thread], None]]) -> None:
-        """Run each body in a thread of its own; comes back when all of these have ended, or none can go on."""
+        """Run each body in its own thread, until all have finished or none can continue."""
         self._users = [Thread(number, self, body) for number, body in enumerate(bodies)]
         self._by_number = {thread.number: thread for thread in (*self._users, *self._own)}
         for thread in self._users:
@@ -81,7 +82,7 @@ class Scheduler:
             self.stuck = [each for thread, each in found if thread.number >= 0 or each.is_locked_out]
 
     def adopt(self, function: Callable[[], object]) -> Thread:
-        """A thread that the object starts."""
+        """Create a controlled thread for a function that the object starts."""
 
         def body(thread: Thread) -> None:
             with thread.watched():
@@ -93,7 +94,7 @@ class Scheduler:
         return thread
 
     def close(self) -> None:
-        """End all threads that still live."""
+        """Stop all remaining threads."""
         self.is_closed = True
         living = [thread for thread in (*self._users, *self._own) if not thread.is_done]
         for thread in living:
@@ -108,7 +109,7 @@ class Scheduler:
     # --- called by threads
 
     def at_point(self, thread: Thread, place: Place | None, *, is_usual: bool) -> None:
-        """Another thread may run now, if the script says so."""
+        """Switch to another thread if the script says so."""
         if self.is_closed or self._running is not thread:
             self._come_back(thread)
         self._moves += 1
@@ -125,7 +126,7 @@ class Scheduler:
             self.leave(thread)
 
     def leave(self, thread: Thread) -> None:
-        """The thread waits, sleeps or has ended: whoever can run next in turn does."""
+        """Run the next runnable thread, because `thread` waits, sleeps or has finished."""
         with self._guard:
             thread.is_away = False
             if not self.is_closed and self._running in {thread, None}:
@@ -134,7 +135,7 @@ class Scheduler:
             thread.await_turn()
 
     def _come_back(self, thread: Thread) -> None:
-        """A thread that was away goes on when it is its turn, or nobody's."""
+        """Resume a thread that was blocked outside the scheduler: now if no thread is running, or else at its turn."""
         if self.is_closed:
             thread.end()
         with self._guard:
@@ -144,7 +145,7 @@ class Scheduler:
                 return
         thread.await_turn()
 
-    # --- with the guard
+    # --- called with `_guard` held
 
     def _give_turn(self, thread: Thread) -> None:
         self._moves += 1
@@ -152,7 +153,7 @@ class Scheduler:
         thread.wake()
 
     def _dispatch(self, after: Thread | None) -> None:
-        """Let the next one run that can; or the one that waits the shortest time, when all wait."""
+        """Run the next runnable thread. If all are waiting, time out the one with the shortest timeout."""
         self._running = None
         if all(thread.is_done for thread in self._users):
             self._end()
@@ -162,8 +163,8 @@ class Scheduler:
         in_turn = threads[at:] + threads[:at]
         ready = next((thread for thread in in_turn if thread.can_run), None)
         if ready is None:
-            patient = [thread for thread in in_turn if thread.lock is not None and thread.patience_s is not None]
-            ready = min(patient, key=lambda thread: thread.patience_s or 0, default=None)
+            timed = [thread for thread in in_turn if thread.lock is not None and thread.patience_s is not None]
+            ready = min(timed, key=lambda thread: thread.patience_s or 0, default=None)
             if ready is not None:
                 ready.give_up()
         if self._is_endless() or (ready is None and not self._may_change()):
@@ -172,19 +173,19 @@ class Scheduler:
             self._give_turn(ready)
 
     def _is_endless(self) -> bool:
-        """Whether some users go round and round, and all others wait."""
+        """Return whether some client threads loop forever while all others wait."""
         lost = [thread for thread in self._users if thread.step > STEPS_MAX and not thread.is_done]
         others = (thread for thread in self._users if thread not in lost)
         return self._moves > MOVES_MAX or (bool(lost) and not any(thread.can_run for thread in others))
 
     def _may_change(self) -> bool:
-        """Whether somebody who is not under control could let a thread go on."""
+        """Return whether an uncontrolled thread could still unblock a controlled one."""
         threads = self._by_number.values()
         known = self._others.union(thread.identity for thread in threads)
         return any(thread.is_away for thread in threads) or not known.issuperset(sys._current_frames())  # noqa: SLF001  # as above
 
     def _stop(self) -> None:
-        """Nobody can go on."""
+        """End the run because no thread can continue."""
         self._is_stuck = True
         self._end()
 
@@ -192,10 +193,10 @@ class Scheduler:
         if self._over.locked():
             self._over.release()
 
-    # --- in the thread that waits for all of them
+    # --- called in the main thread
 
     def _watch(self) -> None:
-        """Notice a thread that waits for something that nobody sees, and let others run."""
+        """Detect a thread that blocks outside the scheduler's control, and let the others run."""
         before: list[object] = []
         quiet = 0
         while not self._over.acquire(timeout=POLL_S):

@@ -1,4 +1,4 @@
-"""A failing plan of threads made small: fewer operations, fewer switches, no thread that does nothing."""
+"""Shrinks a failing thread plan to fewer operations, fewer switches and no idle threads."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from .plan import StressPlan, Switch
 
 Fails: TypeAlias = Callable[[StressPlan], bool]
 Survey: TypeAlias = Callable[[StressPlan], Sequence[tuple[int, int]]]
-"""Where threads could be switched, by operation and step, when nobody switches them."""
+"""Returns the switch points, as (operation, step), that a plan passes when it runs without switches."""
 
 TRIES_MAX: Final = 400
-"""So many single switches are tried."""
+"""The maximum number of single-switch plans to try."""
 
 
 def minimal(plan: StressPlan, fails: Fails, survey: Survey) -> StressPlan:
-    """A plan that fails, of which no single operation and no single switch can be left out.
+    """Return a failing plan from which no single operation or switch can be removed.
 
-    One switch at another place often does what several do, and the steps of the object's own threads depend on all that is
-    asked of it: so each single switch is tried as well, with one operation less, too.
+    One switch elsewhere often has the effect of several, and the steps of the object's own threads depend on all
+    operations. So every single-switch plan is also tried, with the same operations and with one fewer.
     """
     plan, before = _least(plan, fails), None
     while plan != before and (len(plan.switches) > 1 or any(switch.operation < 0 for switch in plan.switches)):
@@ -36,7 +36,7 @@ def minimal(plan: StressPlan, fails: Fails, survey: Survey) -> StressPlan:
 
 
 def _with_one_switch(plan: StressPlan, survey: Survey) -> Iterator[StressPlan]:
-    """Simpler plans with a single switch at any place: of the same operations, then without one of them."""
+    """Yield simpler plans with exactly one switch: first with the same operations, then with one removed."""
     places = range(len(plan.operations))
     fewer = (only(plan, [place for place in places if place != left_out]) for left_out in places)
     for each in (*([plan] if len(plan.switches) > 1 else []), *fewer):
@@ -53,9 +53,9 @@ def _least(plan: StressPlan, fails: Fails) -> StressPlan:
 
 
 def _each_switch(plan: StressPlan, points: Sequence[tuple[int, int]]) -> Iterator[Switch]:
-    """Each single switch that there could be, to any other thread."""
+    """Yield every possible single switch to another thread."""
     own = {operation for operation, _ in points if operation < 0}
-    threads = sorted(own.union(asked.thread for asked in plan.operations))
+    threads = sorted(own.union(planned.thread for planned in plan.operations))
     for operation, step in points:
         mine = operation if operation < 0 else plan.operations[operation].thread
         if operation < 0 or not plan.operations[operation].last:
@@ -67,7 +67,7 @@ def _switching(plan: StressPlan, switches: tuple[Switch, ...]) -> StressPlan:
 
 
 def only(plan: StressPlan, places: Sequence[int]) -> StressPlan:
-    """The plan with the operations at these places alone, and the switches in them."""
+    """Return the plan with only the operations at these indices, and the switches inside them."""
     moved = {before: after for after, before in enumerate(places)}
     return replace(
         plan,
@@ -81,15 +81,15 @@ def only(plan: StressPlan, places: Sequence[int]) -> StressPlan:
 
 
 def _renumbered(plan: StressPlan, fails: Fails) -> StressPlan:
-    """The same with threads from 0 on, in their order, if that fails, too; who had nothing to do leaves its turn to the next."""
-    threads = sorted({asked.thread for asked in plan.operations})
+    """Renumber the threads from 0 if the plan still fails. A switch to an idle thread goes to the next one."""
+    threads = sorted({planned.thread for planned in plan.operations})
 
     def number(thread: int) -> int:
         return thread if thread < 0 else bisect_left(threads, thread) % len(threads)
 
     renumbered = replace(
         plan,
-        operations=tuple(replace(asked, thread=number(asked.thread)) for asked in plan.operations),
+        operations=tuple(replace(planned, thread=number(planned.thread)) for planned in plan.operations),
         switches=tuple(replace(switch, to=number(switch.to)) for switch in plan.switches),
     )
     return renumbered if renumbered != plan and fails(renumbered) else plan

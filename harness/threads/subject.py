@@ -1,4 +1,4 @@
-"""The object under test: how the actions of a model become calls of its methods."""
+"""The object under test: maps the actions of a model to calls of its methods."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ...histories.values import Value, freeze
 from ...specs.model import Call, Model, acknowledgements, model_name
 
 Invoke: TypeAlias = Callable[[Any, Call], Any]
-"""Performs an operation on an object, and answers its result."""
+"""Performs an operation on an object and returns its result."""
 
 METHODS: Final[Mapping[str, tuple[str, ...]]] = {
     "add": ("increment", "increase", "inc", "incr"),
@@ -31,41 +31,43 @@ METHODS: Final[Mapping[str, tuple[str, ...]]] = {
     "read": ("get", "load", "value", "count", "total"),
     "write": ("set", "put", "store"),
 }
-"""What a method may be called, where it is not called like its action; one that does not wait comes before one that does."""
+"""Alternative method names for each action. Non-blocking methods come before blocking ones."""
 
 
 @dataclass(frozen=True)
 class Way:
-    """How an action is performed: by a method that takes so many arguments, or an attribute (-1)."""
+    """The method that performs an action, and its number of arguments. An arity of -1 means an attribute."""
 
     name: str
     arity: int
 
-    def __call__(self, thing: Any, call: Call) -> Any:
-        """Perform it; a cas is called with two arguments, and what belongs to a key with the key first."""
-        found = getattr(thing, self.name)
+    def __call__(self, instance: Any, call: Call) -> Any:
+        """Call the method. The key, if any, is the first argument, and a cas passes two values."""
+        found = getattr(instance, self.name)
         if self.arity < 0:
             return found
-        told: list[Value] = [] if call.key is None else [call.key]
-        told += call.argument if isinstance(call.argument, tuple) else [] if call.argument is None else [call.argument]
-        return found(*told[: self.arity])
+        arguments: list[Value] = [] if call.key is None else [call.key]
+        arguments += (
+            call.argument if isinstance(call.argument, tuple) else [] if call.argument is None else [call.argument]
+        )
+        return found(*arguments[: self.arity])
 
 
 @dataclass(frozen=True, kw_only=True)
 class Subject:
-    """An object that can be made again and again, and what it is held against.
+    """An object that can be created repeatedly, and the model that it is checked against.
 
     Attributes:
-        make: makes a new one.
-        model: what it should be.
-        actions: those of the model that it has.
-        perform: performs one of them.
-        name: what kind of object it is.
-        plain: actions that take no argument here, though the model has one; an `increment()` adds 1.
-        in_c: actions whose methods are written in C.
-        working: actions that have succeeded when nobody else was there.
-        refusals: exceptions by which an action refuses, as it does when nobody else is there: nothing was found, or nothing
-            was done.
+        make: Creates a new instance.
+        model: The model.
+        actions: The model actions that the object supports.
+        perform: Performs one action.
+        name: The name of the object's type.
+        plain: The actions whose method takes no argument although the model has one. An `increment()` adds 1.
+        in_c: The actions whose methods are written in C.
+        working: The actions that have succeeded in a single thread.
+        refusals: For each action, the exceptions that it also raises in a single thread. They mean that nothing was
+            found or nothing was done.
     """
 
     make: Callable[[], Any]
@@ -79,15 +81,15 @@ class Subject:
     refusals: dict[str, list[type[Exception]]] = field(default_factory=dict)
 
     def finds_nothing(self, action: str) -> bool:
-        """Whether an exception of this action says that nothing is there, as null would; else it says that nothing was done."""
-        told = action not in acknowledgements(self.model) and action in self.working
-        return told and any(answer is None for _, answer in self.model.step(self.model.initial(), Call(action)))
+        """Return whether an expected exception from `action` means an empty result (null), as opposed to a failure."""
+        is_read = action not in acknowledgements(self.model) and action in self.working
+        return is_read and any(result is None for _, result in self.model.step(self.model.initial(), Call(action)))
 
     def answer(self, action: str, result: Any) -> Value | Missing:
-        """What a history says of a result; an action that only acknowledges says nothing.
+        """Convert a result to its value in the history. An action that only acknowledges has none.
 
         Raises:
-            UsageError: the result is no JSON value.
+            UsageError: The result is not a JSON value.
         """
         if acknowledgements(self.model).get(action, MISSING) is None:
             return MISSING
@@ -95,60 +97,62 @@ class Subject:
             return freeze(result)
         except Exception as error:
             raise UsageError(
-                f"{action} answers {result!r}, and a history holds JSON values; translate it: --invoke"
+                f"{action} returned {result!r}, which is not a JSON value; convert it with --invoke"
             ) from error
 
 
 def subject(
-    make: Callable[[], Any], thing: Any, model: Model[Any], calls: Mapping[str, str], invoke: Invoke | None
+    make: Callable[[], Any], instance: Any, model: Model[Any], calls: Mapping[str, str], invoke: Invoke | None
 ) -> Subject:
-    """The subject, with a method for each action that it has.
+    """Return the subject, with a method for each action that the object supports.
 
     Args:
-        make: makes the object.
-        thing: such an object.
-        model: what it should be.
-        calls: the names of methods, by action, that are not to be guessed.
-        invoke: performs operations instead of methods.
+        make: Creates the object.
+        instance: An instance to inspect.
+        model: The model.
+        calls: The method name for each action that should not be inferred.
+        invoke: A function that performs operations instead of methods.
 
     Raises:
-        UsageError: it has no method for what the model is about.
+        UsageError: The object lacks the methods that the model needs.
     """
-    strange = sorted(set(calls) - model.actions)
-    if strange:
-        raise UsageError(f"{model_name(model)} has no action {strange[0]!r}; it has {', '.join(sorted(model.actions))}")
-    name = thing.__name__ if isinstance(thing, ModuleType) else type(thing).__name__
+    unknown = sorted(set(calls) - model.actions)
+    if unknown:
+        raise UsageError(f"{model_name(model)} has no action {unknown[0]!r}; it has {', '.join(sorted(model.actions))}")
+    name = instance.__name__ if isinstance(instance, ModuleType) else type(instance).__name__
     if invoke is not None:
         return Subject(make=make, model=model, actions=tuple(sorted(model.actions)), perform=invoke, name=name)
-    ways = {action: _way(thing, action, calls.get(action)) for action in sorted(model.actions)}
-    found = {action: way for action, way in ways.items() if way is not None}
-    _require(thing, model, found)
+    bindings = {action: _way(instance, action, calls.get(action)) for action in sorted(model.actions)}
+    found = {action: binding for action, binding in bindings.items() if binding is not None}
+    _require(instance, model, found)
     return Subject(
         make=make,
         model=model,
         actions=tuple(found),
-        perform=lambda thing, call: found[call.action](thing, call),
+        perform=lambda instance, call: found[call.action](instance, call),
         name=name,
-        plain=frozenset(action for action, way in found.items() if way.arity == 0),
+        plain=frozenset(action for action, binding in found.items() if binding.arity == 0),
         in_c=frozenset(
-            action for action, way in found.items() if way.arity >= 0 and _is_in_c(getattr(thing, way.name))
+            action
+            for action, binding in found.items()
+            if binding.arity >= 0 and _is_in_c(getattr(instance, binding.name))
         ),
     )
 
 
-def _way(thing: Any, action: str, named: str | None) -> Way | None:
+def _way(instance: Any, action: str, named: str | None) -> Way | None:
     names = (action, *METHODS.get(action, ())) if named is None else (named,)
-    name = next((name for name in names if hasattr(thing, name)), None)
+    name = next((name for name in names if hasattr(instance, name)), None)
     if name is None:
         if named is not None:
-            raise UsageError(f"{type(thing).__name__} has no {named!r}; it has {_methods(thing)}")
+            raise UsageError(f"{type(instance).__name__} has no {named!r}; it has {_methods(instance)}")
         return None
-    method = getattr(thing, name)
+    method = getattr(instance, name)
     if not callable(method):
         return Way(name, -1)
     try:
         parameters = inspect.signature(method).parameters.values()
-    except ValueError:  # a method written in C may not tell
+    except ValueError:  # a method written in C may have no signature
         return Way(name, 3)
     kinds = [parameter.kind for parameter in parameters]
     if inspect.Parameter.VAR_POSITIONAL in kinds:
@@ -157,7 +161,7 @@ def _way(thing: Any, action: str, named: str | None) -> Way | None:
 
 
 def _is_in_c(method: Any) -> bool:
-    """Whether a method has no code in Python, nor has what it wraps."""
+    """Return whether neither the method nor anything that it wraps is written in Python."""
     match method:
         case FunctionType():
             return False
@@ -170,16 +174,16 @@ def _is_in_c(method: Any) -> bool:
     return not isinstance(type(method).__call__, FunctionType) and not hasattr(method, "__wrapped__")
 
 
-def _require(thing: Any, model: Model[Any], found: Iterable[str]) -> None:
-    """Something must change the object, and something must tell what it holds."""
-    told = acknowledgements(model)
-    for wanted in (sorted(set(told) & model.actions), sorted(model.actions - set(told))):
+def _require(instance: Any, model: Model[Any], found: Iterable[str]) -> None:
+    """Require at least one method that changes the object and one that reads it."""
+    writes = acknowledgements(model)
+    for wanted in (sorted(set(writes) & model.actions), sorted(model.actions - set(writes))):
         if wanted and not set(wanted) & set(found):
             raise UsageError(
-                f"{type(thing).__name__} has no method for {' or '.join(wanted)} of the model {model_name(model)}; it has "
-                f"{_methods(thing)}. Name one: --call {wanted[0]}=METHOD"
+                f"{type(instance).__name__} has no method for {' or '.join(wanted)} of the model {model_name(model)}; it has "
+                f"{_methods(instance)}. Name one: --call {wanted[0]}=METHOD"
             )
 
 
-def _methods(thing: Any) -> str:
-    return ", ".join(name for name in dir(thing) if not name.startswith("_")) or "nothing"
+def _methods(instance: Any) -> str:
+    return ", ".join(name for name in dir(instance) if not name.startswith("_")) or "nothing"

@@ -1,7 +1,7 @@
-"""What outlives an object: globals, attributes of classes, variables of functions, and whatever these hold.
+"""Shared state that outlives an object: globals, class attributes, closures, and everything reachable from them.
 
-Each run has to begin as the first one did, whatever threads have left there in the one before. And a lock that was made there
-long ago has to be one that the scheduler sees.
+This state is restored before each run, so that all runs start alike. Locks that already exist in it are replaced with
+ones that the scheduler can see.
 """
 
 from __future__ import annotations
@@ -20,21 +20,21 @@ from .locks import Visible, VisibleLock
 from .points import codes, is_own, is_own_module
 
 THINGS_MAX: Final = 2_000
-"""So many things are looked at; those that are nearer to the object come first."""
+"""The maximum number of objects to visit. The traversal is breadth-first, so nearer objects come first."""
 
 ELEMENTS_MAX: Final = 10_000
-"""A collection of more elements is taken for a table that nobody changes."""
+"""A larger collection is assumed to be a constant table, and is skipped."""
 
 BUILDING_BLOCKS: Final = frozenset(
     {"collections", "concurrent.futures.thread", "functools", "queue", "threading", "types"}
 )
-"""Modules of the standard library whose objects hold what threads share."""
+"""The standard library modules whose objects can hold shared state."""
 
 RUNNERS: Final = frozenset({"_pytest", "pytest", "pluggy", "execnet", "xdist"})
-"""Who runs a test has a life of its own."""
+"""The packages of test runners, whose state is left alone."""
 
 GONE: Final = object()
-"""In the place of a value that is not there."""
+"""The marker for a missing value."""
 
 Contents: TypeAlias = Mapping[Any, Any]
 Read: TypeAlias = Callable[[], Contents]
@@ -42,32 +42,32 @@ Write: TypeAlias = Callable[[Contents], None]
 
 
 class Surroundings:
-    """All that can be reached from what makes and uses an object, but is not made with it.
+    """The state that is reachable from an object's factory and methods, but is not created with the object.
 
     Args:
-        visible: what threads under control should find in the place of a value.
+        substitute: Returns the replacement that controlled threads should see for a value.
     """
 
-    def __init__(self, visible: Visible) -> None:
-        self._visible = visible
-        self._seen: dict[int, object] = {}  # with the things, so that no other one gets their ids
+    def __init__(self, substitute: Visible) -> None:
+        self._substitute = substitute
+        self._seen: dict[int, object] = {}  # holds the objects, so that their ids are not reused
         self._next: deque[object] = deque()
         self._undo: list[Callable[[], None]] = []
         self._restores: list[Callable[[], None]] = []
 
     def reach(self, *roots: object) -> None:
-        """Take what can be reached from here into account, as it is now."""
+        """Snapshot the current state of everything that is reachable from `roots`."""
         self._next += roots
         while self._next and len(self._seen) < THINGS_MAX:
-            thing = self._next.popleft()
-            if id(thing) not in self._seen and type(thing).__module__.partition(".")[0] not in RUNNERS:
-                self._seen[id(thing)] = thing
-                with suppress(Exception):  # what does not let itself be looked at stays as it is
-                    self._visit(thing)
+            target = self._next.popleft()
+            if id(target) not in self._seen and type(target).__module__.partition(".")[0] not in RUNNERS:
+                self._seen[id(target)] = target
+                with suppress(Exception):  # an object that cannot be inspected is left alone
+                    self._visit(target)
 
     @contextmanager
     def borrowed(self) -> Iterator[None]:
-        """After the block all is as it was found."""
+        """Restore the original state, including the original locks, after the block."""
         try:
             yield
         finally:
@@ -76,61 +76,61 @@ class Surroundings:
                 undo()
 
     def restore(self) -> None:
-        """Let all be as it was before the first run."""
+        """Restore the state from before the first run."""
         for restore in self._restores:
             restore()
 
-    def _visit(self, thing: Any) -> None:
-        match thing:
+    def _visit(self, target: Any) -> None:
+        match target:
             case VisibleLock():
-                self._restores.append(functools.partial(thing.reset, is_taken=thing.locked()))
-            case type() if is_own_module(thing.__module__):
-                self._keep(functools.partial(_attributes, thing), functools.partial(_set_attributes, thing))
-                self._next += thing.__mro__
-            case ModuleType() if is_own_module(thing.__name__):
-                self._names(vars(thing), vars(thing))
-            case FunctionType() if is_own(thing.__code__.co_filename):
-                names = [name for code in codes([thing]) for name in code.co_names]
-                self._names(thing.__globals__, names)
+                self._restores.append(functools.partial(target.reset, is_taken=target.locked()))
+            case type() if is_own_module(target.__module__):
+                self._keep(functools.partial(_attributes, target), functools.partial(_set_attributes, target))
+                self._next += target.__mro__
+            case ModuleType() if is_own_module(target.__name__):
+                self._names(vars(target), vars(target))
+            case FunctionType() if is_own(target.__code__.co_filename):
+                names = [name for code in codes([target]) for name in code.co_names]
+                self._names(target.__globals__, names)
                 self._next += (sys.modules.get(name) for name in names)  # it may import them when it runs
-                self._next += (thing.__closure__ or (), thing.__defaults__, thing.__kwdefaults__, vars(thing))
+                self._next += (target.__closure__ or (), target.__defaults__, target.__kwdefaults__, vars(target))
             case CellType():
-                self._keep(functools.partial(_cell, thing), functools.partial(_set_cell, thing))
-            case dict() | list() | set() | deque() if len(thing) <= ELEMENTS_MAX:
-                self._keep(functools.partial(_elements, thing), functools.partial(_set_elements, thing))
+                self._keep(functools.partial(_cell, target), functools.partial(_set_cell, target))
+            case dict() | list() | set() | deque() if len(target) <= ELEMENTS_MAX:
+                self._keep(functools.partial(_elements, target), functools.partial(_set_elements, target))
             case tuple():
-                self._next += thing
+                self._next += target
             case property():
-                self._next += (thing.fget, thing.fset, thing.fdel)
+                self._next += (target.fget, target.fset, target.fdel)
             case staticmethod() | classmethod() | MethodType():
-                self._next += (thing.__func__, getattr(thing, "__self__", None))
+                self._next += (target.__func__, getattr(target, "__self__", None))
             case functools.partial():
-                self._next += (thing.func, thing.args, thing.keywords)
+                self._next += (target.func, target.args, target.keywords)
             case functools._lru_cache_wrapper():  # noqa: SLF001  # its type has no other name
-                self._next.append(thing.__wrapped__)
-                if not thing.cache_info().currsize:
-                    self._restores.append(thing.cache_clear)
+                self._next.append(target.__wrapped__)
+                if not target.cache_info().currsize:
+                    self._restores.append(target.cache_clear)
             case ThreadPoolExecutor():
                 fresh = {
                     "_threads": set(),
                     "_idle_semaphore": Semaphore(0),
-                }  # whoever works for it now is not under control
-                self._keep(functools.partial(_state, thing), functools.partial(_set_state, thing), fresh)
-            case _ if is_own_module(type(thing).__module__) or type(thing).__module__ in BUILDING_BLOCKS:
-                self._keep(functools.partial(_state, thing), functools.partial(_set_state, thing))
-                self._next.append(type(thing))
+                }  # its existing workers are not controlled
+                self._keep(functools.partial(_state, target), functools.partial(_set_state, target), fresh)
+            case _ if is_own_module(type(target).__module__) or type(target).__module__ in BUILDING_BLOCKS:
+                self._keep(functools.partial(_state, target), functools.partial(_set_state, target))
+                self._next.append(type(target))
 
     def _names(self, variables: dict[str, Any], names: Iterable[str]) -> None:
-        """These of the variables of a module."""
+        """Track these variables of a module."""
         wanted = [name for name in dict.fromkeys(names) if not name.startswith("__")]
         self._keep(
             lambda: {name: variables.get(name, GONE) for name in wanted}, functools.partial(_set_names, variables)
         )
 
     def _keep(self, read: Read, write: Write, instead: Contents = MappingProxyType({})) -> None:
-        """Look at what a thing holds, and let it hold the same in the beginning of each run, but for what is named."""
+        """Snapshot an object's contents, with the overrides in `instead`, and restore them before each run."""
         found = read()
-        held = {**{key: self._visible(value) for key, value in found.items()}, **instead}
+        held = {**{key: self._substitute(value) for key, value in found.items()}, **instead}
         if not _is_same(held, found):
             write(held)
             self._undo.append(lambda: write(found))
@@ -144,14 +144,14 @@ class Surroundings:
 
 
 def _is_same(one: Contents, other: Contents) -> bool:
-    """Whether they hold the same things, and not just equal ones, in the same order."""
+    """Return whether both hold identical (not merely equal) values in the same order."""
     return len(one) == len(other) and all(
         value is like and (key is same or key == same)
         for (key, value), (same, like) in zip(one.items(), other.items(), strict=True)
     )
 
 
-# --- what things hold, and how they come to hold something else
+# --- reading and writing the contents of objects
 
 
 def _set_names(variables: dict[str, Any], held: Contents) -> None:
@@ -190,57 +190,57 @@ def _set_attributes(owner: type, held: Contents) -> None:
                 type.__setattr__(owner, name, value)
 
 
-def _slots(thing: object) -> dict[str, MemberDescriptorType]:
+def _slots(target: object) -> dict[str, MemberDescriptorType]:
     return {
         name: slot
-        for each in type(thing).__mro__
+        for each in type(target).__mro__
         if "__slots__" in vars(each)
         for name, slot in vars(each).items()
         if isinstance(slot, MemberDescriptorType)
     }
 
 
-def _state(thing: Any) -> Contents:
-    held = {name: getattr(thing, name, GONE) for name in _slots(thing)}
-    return {**held, **getattr(thing, "__dict__", {})}
+def _state(target: Any) -> Contents:
+    held = {name: getattr(target, name, GONE) for name in _slots(target)}
+    return {**held, **getattr(target, "__dict__", {})}
 
 
-def _set_state(thing: Any, held: Contents) -> None:
-    slots = _slots(thing)
+def _set_state(target: Any, held: Contents) -> None:
+    slots = _slots(target)
     for name, slot in slots.items():
         if held[name] is not GONE:
-            slot.__set__(thing, held[name])
-        elif getattr(thing, name, GONE) is not GONE:
-            slot.__delete__(thing)
-    if hasattr(thing, "__dict__"):
-        vars(thing).clear()
-        vars(thing).update({name: value for name, value in held.items() if name not in slots})
+            slot.__set__(target, held[name])
+        elif getattr(target, name, GONE) is not GONE:
+            slot.__delete__(target)
+    if hasattr(target, "__dict__"):
+        vars(target).clear()
+        vars(target).update({name: value for name, value in held.items() if name not in slots})
 
 
-def _elements(thing: Any) -> Contents:
-    match thing:
+def _elements(target: Any) -> Contents:
+    match target:
         case OrderedDict():
-            return dict(OrderedDict.items(thing))
+            return dict(OrderedDict.items(target))
         case dict():
-            return dict(dict.items(thing))
+            return dict(dict.items(target))
         case set():
-            return {each: each for each in set.__iter__(thing)}
-    return dict(enumerate(thing))
+            return {each: each for each in set.__iter__(target)}
+    return dict(enumerate(target))
 
 
-def _set_elements(thing: Any, held: Contents) -> None:
-    """By what the class is built on, so that no code of the user runs."""
-    match thing:
+def _set_elements(target: Any, held: Contents) -> None:
+    """Set the contents through the built-in base class, so that no user code runs."""
+    match target:
         case dict():
-            base = OrderedDict if isinstance(thing, OrderedDict) else dict
-            base.clear(thing)
+            base = OrderedDict if isinstance(target, OrderedDict) else dict
+            base.clear(target)
             for key, value in held.items():
-                base.__setitem__(thing, key, value)
+                base.__setitem__(target, key, value)
         case set():
-            set.clear(thing)
-            set.update(thing, held)
+            set.clear(target)
+            set.update(target, held)
         case list():
-            list.__setitem__(thing, slice(None), list(held.values()))
+            list.__setitem__(target, slice(None), list(held.values()))
         case deque():
-            deque.clear(thing)
-            deque.extend(thing, held.values())
+            deque.clear(target)
+            deque.extend(target, held.values())

@@ -1,4 +1,4 @@
-"""One object under test: it is used alone, then by threads; what fails is made small, and shown again."""
+"""Runs one object under test, first in a single thread and then concurrently, and shrinks failures."""
 
 from __future__ import annotations
 
@@ -22,19 +22,19 @@ from .surroundings import Surroundings
 from .verdicts import check
 
 MISTAKES: Final = (TypeError, AttributeError, NameError, ImportError, NotImplementedError)
-"""Exceptions that are no answer of an object."""
+"""Exceptions that indicate a wrong call, and are never a valid result of the object."""
 
 REPLAYS: Final = 3
-"""So often a plan is run to see a failure again."""
+"""The number of attempts to reproduce a shrunk failure."""
 
 
 class JudgedRun(NamedTuple):
-    """A run, and what is wrong with it.
+    """A run and its verdict.
 
     Attributes:
-        plan: with all switches, and where they were.
-        execution: what happened.
-        verdict: what is wrong with it; None: nothing.
+        plan: The plan, with all switches that were made.
+        execution: The recording.
+        verdict: The problem with the run, or None if there is none.
     """
 
     plan: StressPlan
@@ -44,13 +44,13 @@ class JudgedRun(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class Testbed:
-    """All that a run needs.
+    """Everything needed to run one object.
 
     Attributes:
-        subject: the object.
-        points: where its threads may be switched.
-        blank: the plan of a run in which nothing happens.
-        surroundings: what outlives a run.
+        subject: The object and its model.
+        points: The switch points.
+        blank: A plan without operations, used as a template.
+        surroundings: The shared state to restore before each run.
     """
 
     subject: Subject
@@ -59,7 +59,7 @@ class Testbed:
     surroundings: Surroundings
 
     def run(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> JudgedRun:
-        """Run these operations, and check what the threads saw; `is_usual` as for a scheduler."""
+        """Run the operations and check the history. `is_usual` is passed to the scheduler."""
         execution = self._execute(operations, script, is_usual=is_usual)
         verdict = check(execution, self.subject.model, self.wait_alone)
         plan = replace(self.blank, operations=tuple(operations), switches=tuple(execution.switches))
@@ -70,57 +70,57 @@ class Testbed:
         return execute(self.subject, operations, Scheduler(script, self.points, is_usual=is_usual))
 
     def wait_alone(self, held: Sequence[Event], waiting: Sequence[Event]) -> bool:
-        """Whether an object in which one thread alone has put some elements lets others wait, too."""
+        """Return whether the `waiting` operations also block after a single thread has performed `held`."""
         program = [_again(event, thread=0) for event in held]
         program += [_again(event, thread=at, last=True) for at, event in enumerate(waiting)]
         execution = self._execute(program, lambda *_: None)
         return len(execution.stuck) == len(waiting)
 
     def rehearse(self) -> JudgedRun:
-        """Let one thread use the object alone, and learn by which exceptions it refuses; what fails even so, if anything.
+        """Run the object in a single thread to learn its expected exceptions. Return the failing run, or the last one.
 
         Raises:
-            UsageError: an operation cannot be performed at all, and others can.
+            UsageError: One action never works although others do, or instances share state.
         """
         first, *others = rehearsals(self.subject)
-        seen = self._rehearsed(first)
-        if isinstance(seen.verdict, Refuted):
-            return seen
+        checked = self._rehearsed(first)
+        if isinstance(checked.verdict, Refuted):
+            return checked
         if isinstance(self._rehearsed(first).verdict, Refuted):
             raise UsageError(
-                f"a new {self.subject.name} is not new: it begins with what was done to the one before. Let what makes it "
-                "clear what they share, such as a file or a database"
+                f"a new {self.subject.name} starts with the state of the previous one. Make the factory "
+                "clear the shared state, such as a file or a database"
             )
         for program in others:
-            seen = self._rehearsed(program)
-            if isinstance(seen.verdict, Refuted):
+            checked = self._rehearsed(program)
+            if isinstance(checked.verdict, Refuted):
                 break
-        return seen
+        return checked
 
     def _rehearsed(self, program: Sequence[ThreadOperation]) -> JudgedRun:
         mistakes: list[Raised] = []
         while True:
-            seen = self.run(program, lambda _operation, _step, _threads: None)
+            checked = self.run(program, lambda _operation, _step, _threads: None)
             self.subject.working.update(
-                event.action for event in seen.execution.events if event.kind is Kind.OK and event.error is None
+                event.action for event in checked.execution.events if event.kind is Kind.OK and event.error is None
             )
-            raised = next(iter(seen.execution.raised), None)
+            raised = next(iter(checked.execution.raised), None)
             if raised is not None and isinstance(raised.error, Exception):
                 mistakes += [raised] if isinstance(raised.error, MISTAKES) else []
                 self.subject.refusals.setdefault(raised.asked.action, []).append(type(raised.error))
                 continue
             wrong = raised or next(iter(mistakes), None)
             if wrong is None or (raised is None and not self.subject.working):
-                return seen
+                return checked
             raise UsageError(
-                f"{wrong.asked.action} does not work, even when one thread uses the object alone: "
-                f"{described(wrong.error)}{wrong.where}. Name another method with --call, or translate with --invoke"
+                f"{wrong.asked.action} does not work, even in a single thread: "
+                f"{described(wrong.error)}{wrong.where}. Name another method with --call, or adapt it with --invoke"
             ) from wrong.error
 
-    def shrink(self, seen: JudgedRun) -> JudgedRun:
-        """The same failure, made small; as it was, with a note, where its schedule does not show it again."""
-        assert isinstance(seen.verdict, Refuted), "there is no failure to shrink"
-        kind, is_usual = seen.verdict.anomaly.kind, self.is_usual(seen)
+    def shrink(self, checked: JudgedRun) -> JudgedRun:
+        """Return the shrunk failure, or the original one with a note if its schedule does not reproduce it."""
+        assert isinstance(checked.verdict, Refuted), "there is no failure to shrink"
+        kind, is_usual = checked.verdict.anomaly.kind, self.is_usual(checked)
 
         def again(plan: StressPlan) -> JudgedRun:
             return self.run(plan.operations, script_of(plan.switches), is_usual=is_usual)
@@ -129,60 +129,62 @@ class Testbed:
             verdict = again(plan).verdict
             return isinstance(verdict, Refuted) and verdict.anomaly.kind == kind
 
-        small = minimal(seen.plan, fails, self.survey)
+        small = minimal(checked.plan, fails, self.survey)
         for _ in range(REPLAYS):
             shown = again(small)
             if isinstance(shown.verdict, Refuted) and shown.verdict.anomaly.kind == kind:
                 return shown
-        note = "its schedule does not show it again: what the object does depends on more than on who runs when"
-        return noted(seen, note)
+        note = "its schedule does not reproduce it: the object's behavior depends on more than the thread schedule"
+        return noted(checked, note)
 
     def survey(self, plan: StressPlan) -> list[tuple[int, int]]:
-        """Where threads could be switched, by operation and step, when nobody switches them."""
+        """Return the switch points, as (operation, step), that the plan passes when it runs without switches."""
         found: list[tuple[int, int]] = []
         self.run(plan.operations, lambda operation, step, _threads: found.append((operation, step)))
         return found
 
-    def is_usual(self, seen: JudgedRun) -> bool:
-        """Whether this interpreter may switch threads by itself wherever they were switched."""
-        return all(place is None or self.points.at(place).is_usual for place in seen.execution.places)
+    def is_usual(self, checked: JudgedRun) -> bool:
+        """Return whether this interpreter can make all of the run's switches by itself."""
+        return all(place is None or self.points.at(place).is_usual for place in checked.execution.places)
 
-    def told(self, seen: JudgedRun) -> JudgedRun:
-        """The same, with who ran when at the end of its story."""
-        if not isinstance(seen.verdict, Refuted):
-            return seen
-        stops = zip(seen.plan.switches, seen.execution.places, strict=True)
+    def told(self, checked: JudgedRun) -> JudgedRun:
+        """Append the thread schedule to the explanation of a failure."""
+        if not isinstance(checked.verdict, Refuted):
+            return checked
+        stops = zip(checked.plan.switches, checked.execution.places, strict=True)
         switches = tuple(replace(switch, before=self.points.words(place) if place else "") for switch, place in stops)
-        anomaly = seen.verdict.anomaly
-        anomaly = dataclasses.replace(anomaly, story=(*anomaly.story, *_schedule(seen.plan.operations, switches)))
-        verdict = dataclasses.replace(seen.verdict, anomaly=anomaly)
-        return seen._replace(plan=replace(seen.plan, switches=switches, anomaly=anomaly.kind), verdict=verdict)
+        anomaly = checked.verdict.anomaly
+        anomaly = dataclasses.replace(anomaly, story=(*anomaly.story, *_schedule(checked.plan.operations, switches)))
+        verdict = dataclasses.replace(checked.verdict, anomaly=anomaly)
+        return checked._replace(plan=replace(checked.plan, switches=switches, anomaly=anomaly.kind), verdict=verdict)
 
 
 def _again(event: Event, *, thread: int, last: bool = False) -> ThreadOperation:
-    """What an invocation asked for, for another run."""
+    """Convert an invocation back to a planned operation."""
     return ThreadOperation(
         thread, event.action, event.key, None if isinstance(event.value, Missing) else event.value, last
     )
 
 
-def noted(seen: JudgedRun, note: str) -> JudgedRun:
-    """The same failure, with something that a reader should know."""
-    assert isinstance(seen.verdict, Refuted), "there is no failure to tell about"
-    return seen._replace(verdict=dataclasses.replace(seen.verdict, notes=(*seen.verdict.notes, note)))
+def noted(checked: JudgedRun, note: str) -> JudgedRun:
+    """Return the failure with a note added."""
+    assert isinstance(checked.verdict, Refuted), "only a failure can have a note"
+    return checked._replace(verdict=dataclasses.replace(checked.verdict, notes=(*checked.verdict.notes, note)))
 
 
 def _schedule(operations: Sequence[ThreadOperation], switches: Sequence[Switch]) -> list[str]:
-    """Who stopped where, in order."""
-    if len({asked.thread for asked in operations}) == 1:
+    """Return the lines that describe the thread switches, in order."""
+    if len({planned.thread for planned in operations}) == 1:
         return []
     if not switches:
         return ["One thread runs at a time, thread 0 first, each until it has to wait or is done."]
     lines = ["One thread runs at a time, thread 0 first, each until it has to wait or is done, except here:"]
     for switch in switches:
-        asked = operations[switch.operation] if switch.operation >= 0 else None
-        who = thread_name(switch.operation if asked is None else asked.thread)
-        does = f"in {asked.action} " if asked else ""
-        where = f"{does}at {switch.before}" if switch.before or asked is None else f"before it begins {asked.action}"
+        planned = operations[switch.operation] if switch.operation >= 0 else None
+        who = thread_name(switch.operation if planned is None else planned.thread)
+        does = f"in {planned.action} " if planned else ""
+        where = (
+            f"{does}at {switch.before}" if switch.before or planned is None else f"before it begins {planned.action}"
+        )
         lines.append(f"  {who} stops {where}; {thread_name(switch.to)} runs")
     return lines

@@ -1,4 +1,4 @@
-"""One thread under control: its turns, what it asks for when it waits, sleeps or starts another one, and where it is stuck."""
+"""A controlled thread: its turns, its waits and sleeps, and the description of where it is stuck."""
 
 from __future__ import annotations
 
@@ -16,46 +16,46 @@ from .points import Place, Point, Points, within
 from .tracing import told_of_calls
 
 BETWEEN: Final = 1 << 30
-"""The operation of a thread that has not begun any."""
+"""The operation number of a thread that has not started an operation."""
 
 GRACE: Final = 1_000
-"""So many points a thread may pass when it has been told to end; one that goes on all the same is told again."""
+"""The number of switch points that a thread may pass while exiting. After that, SystemExit is raised again."""
 
 
 WAITS_TO_BE_WOKEN: Final = threading.Condition.wait.__code__
-"""All that `threading` and `queue` build waits here, as long as it does not wait for a lock."""
+"""The code in which all primitives of `threading` and `queue` wait, other than for a lock."""
 
 
 class Switcher(Protocol):
-    """Who decides which thread runs (see `scheduler.Scheduler`)."""
+    """The scheduler, as seen by a thread (see `scheduler.Scheduler`)."""
 
     points: Points
     is_closed: bool
 
     def at_point(self, thread: Thread, place: Place | None, *, is_usual: bool) -> None:
-        """Another thread may run now."""
+        """Offer to switch to another thread."""
         ...
 
     def leave(self, thread: Thread) -> None:
-        """The thread waits, sleeps or has ended."""
+        """Run another thread, because `thread` waits, sleeps or has finished."""
         ...
 
     def adopt(self, function: Callable[[], object]) -> Thread:
-        """A thread that the object starts."""
+        """Create a controlled thread for a function that the object starts."""
         ...
 
 
 class Thread:
-    """One thread under control.
+    """A thread that runs under the scheduler's control.
 
     Attributes:
-        number: from 0, in turn; threads that the object starts are -1, -2, ...
-        identity: as `threading` has it.
-        operation, step: where it is, as in `plan.Switch`.
-        lock: what it waits for, if anything.
-        patience_s: how long it would wait; None: for ever.
-        is_done: it has come to its end.
-        is_away: it waits for something that nobody sees.
+        number: 0, 1, ... for client threads, and -1, -2, ... for threads that the object starts.
+        identity: The identifier used by `threading`.
+        operation, step: The current position, as in `plan.Switch`.
+        lock: The lock that it is waiting for, if any.
+        timeout_s: The timeout of that wait, or None.
+        is_done: Whether it has finished.
+        is_away: Whether it is blocked outside the scheduler's control.
     """
 
     def __init__(self, number: int, scheduler: Switcher, body: Callable[[Thread], None]) -> None:
@@ -73,40 +73,37 @@ class Thread:
 
     @property
     def can_run(self) -> bool:
-        """Whether it could go on at once."""
         return not (self.is_done or self.is_away or (self.lock is not None and self.lock.locked()))
 
     def sleeps(self) -> str:
-        """The same text as long as it waits for something; "" when it runs, or waits for nothing but a free core.
+        """Return a token that stays the same while the thread is blocked, or "" if it is runnable.
 
-        A thread that waits for the interpreter's lock, or for a core, will go on; the system counts how often it does.
+        The token is the kernel's count of context switches, which keeps changing while a thread only waits for the GIL.
         """
-        if not self._native:  # it has not begun
+        if not self._native:  # not started yet
             return ""
         try:
             status = Path(f"/proc/self/task/{self._native}/status").read_text(encoding="utf-8")
         except OSError:
-            return "nobody knows"
-        told = dict(line.split(":", 1) for line in status.splitlines() if ":" in line)
-        counts = [count.strip() for name, count in told.items() if name.endswith("ctxt_switches")]
-        return "" if told["State"].split()[0] == "R" else " ".join(counts)
+            return "unknown"
+        fields = dict(line.split(":", 1) for line in status.splitlines() if ":" in line)
+        counts = [count.strip() for name, count in fields.items() if name.endswith("ctxt_switches")]
+        return "" if fields["State"].split()[0] == "R" else " ".join(counts)
 
     def begin(self, operation: int) -> None:
-        """It begins an operation; before that, another thread may run."""
+        """Start an operation. This is a switch point."""
         self.operation, self.step = operation, 0
         self._scheduler.at_point(self, None, is_usual=True)
 
     def __str__(self) -> str:
         return thread_name(self.number)
 
-    # --- what `locks` asks of it
+    # --- the interface for `locks` (see `locks.Waiter`)
 
     def place(self, frame: FrameType) -> Place | None:
-        """Where that frame is in the code of the object."""
         return self._scheduler.points.innermost(frame)
 
     def wait_for(self, lock: VisibleLock, timeout_s: float | None) -> bool:
-        """Let others run until the lock is free; False when the time is over."""
         self.lock, self.patience_s = lock, timeout_s
         self._scheduler.leave(self)
         is_free = self.lock is not None
@@ -114,52 +111,48 @@ class Thread:
         return is_free
 
     def give_up(self) -> None:
-        """The time for which it waits is over."""
+        """Time out the current wait."""
         SKIPPED[0] += self.patience_s or 0
         self.lock = None
 
     def sleep(self, duration_s: float) -> None:
-        """Let others run, and come back that much later."""
         SKIPPED[0] += duration_s
         self._scheduler.leave(self)
 
     def start_another(self, function: Callable[[], object], begin: Begin) -> Any:
-        """Start a thread of the object, which is under control, too; answers what `begin` does."""
         return self._scheduler.adopt(function).start(begin)
 
     def held_to_the_end(self) -> VisibleLock:
-        """A lock that is free when the thread has ended: others join it by that."""
         lock = VisibleLock()
         lock.ends = str(self)
         self._ends.append(lock)
         return lock
 
-    # --- its turns
+    # --- scheduling
 
     def start(self, begin: Begin = launch) -> Any:
-        """Start it; it does nothing before its first turn. Answers what `begin` does."""
+        """Start the thread, which waits for its first turn. Return the result of `begin`."""
         started = begin(self._live)
         self.identity = started if isinstance(started, int) else started.ident
         return started
 
     def wake(self) -> None:
-        """It is its turn, or the run is over."""
+        """Wake the thread, because it is its turn or the run is over."""
         if self._turn.locked():
             self._turn.release()
 
     def await_turn(self) -> None:
-        """Wait until it is its turn."""
         self._turn.acquire()
         if self._scheduler.is_closed:
             self.end()
 
     def end(self) -> NoReturn:
-        """The run is over: leave whatever it does, and clean up undisturbed."""
+        """Exit the thread because the run is over. Its cleanup code runs without being switched."""
         self._grace = GRACE
         raise SystemExit
 
     def join(self, timeout_s: float) -> bool:
-        """Wait until it has ended, but not for ever; whether it has."""
+        """Wait for the thread to finish, and return whether it did within the timeout."""
         has_ended = self._end.acquire(timeout=timeout_s)
         if has_ended:
             self._end.release()
@@ -171,7 +164,7 @@ class Thread:
         try:
             self.await_turn()
             self._body(self)
-        except SystemExit:  # the run is over, or it wished to end
+        except SystemExit:  # the run is over, or the thread exited
             pass
         finally:
             del WAITERS[identity]
@@ -184,7 +177,7 @@ class Thread:
 
     @contextmanager
     def watched(self) -> Iterator[None]:
-        """Inside of the block it may be switched at any point."""
+        """Enable switch points for the duration of the block."""
         self._is_watched = True
         try:
             with told_of_calls(self, self._scheduler.points):
@@ -193,7 +186,6 @@ class Thread:
             self._is_watched = False
 
     def at(self, place: Place, point: Point) -> None:
-        """It is about to perform an instruction before which it may be switched."""
         if self._grace:
             self._grace -= 1
         elif self._is_watched:
@@ -201,12 +193,12 @@ class Thread:
 
 
 class Stuck(NamedTuple):
-    """A thread that cannot go on.
+    """A thread that cannot continue.
 
     Attributes:
-        words: who it is, where it is, and what it waits for.
-        is_locked_out: it waits for a lock that somebody has taken.
-        is_unseen: it waits for something that nobody sees, and may wait for ever or not.
+        description: The thread, its location, and what it waits for.
+        is_locked_out: Whether it waits for a held lock.
+        is_unseen: Whether it is blocked outside the scheduler's control, so that it may or may not continue.
     """
 
     words: str
@@ -215,21 +207,21 @@ class Stuck(NamedTuple):
 
 
 def stuck(thread: Thread, frame: FrameType | None, points: Points) -> Stuck:
-    """What this thread waits for, which is now in this frame."""
+    """Describe what the thread, currently in `frame`, is waiting for."""
     where = within(points.innermost(frame))
     if thread.is_away:
-        return Stuck(f"{thread} waits {where} for what nobody can see", is_unseen=True)
+        return Stuck(f"{thread} waits {where} for something outside the scheduler's control", is_unseen=True)
     if thread.lock is None:
-        return Stuck(f"{thread} goes round {where}")
+        return Stuck(f"{thread} loops {where}")
     while frame is not None and points.of(frame.f_code) is None:
         if frame.f_code is WAITS_TO_BE_WOKEN:
-            return Stuck(f"{thread} waits {where} until somebody wakes it")
+            return Stuck(f"{thread} waits {where} to be notified")
         frame = frame.f_back
     return Stuck(f"{thread} waits {where} for {_taken(thread.lock, thread)}", is_locked_out=True)
 
 
 def _taken(lock: VisibleLock, waiter: Thread) -> str:
-    """`a lock that thread 1 took in read at bank.py:17 (with self.lock:)`."""
+    """Describe a lock, as in `a lock that thread 1 took in read at bank.py:17 (with self.lock:)`."""
     if lock.ends:
         return f"{lock.ends} to end"
     if lock.taken is None:
@@ -238,4 +230,4 @@ def _taken(lock: VisibleLock, waiter: Thread) -> str:
     where = within(place)
     if holder is waiter:
         return f"a lock that it took itself {where}"
-    return f"a lock that {holder} took {where}" + (", and never gave back" if holder.is_done else "")
+    return f"a lock that {holder} took {where}" + (", and never released" if holder.is_done else "")

@@ -1,6 +1,7 @@
-"""Tells threads under control of each instruction that they are about to perform.
+"""Notifies controlled threads before each instruction that is a switch point.
 
-Python 3.11 has trace functions for that. From 3.12 on there is `sys.monitoring`, which asks less often, and does not crash.
+Python 3.11 uses trace functions for this. Python 3.12 and later use `sys.monitoring`, which makes fewer callbacks and
+does not crash.
 """
 
 from __future__ import annotations
@@ -16,12 +17,12 @@ from .locks import WAITERS, Waiter
 from .points import Points
 
 TOOL: Final = 4
-"""The number under which `sys.monitoring` knows us; debuggers, coverage, profilers and optimizers have others."""
+"""The `sys.monitoring` tool ID. It differs from those reserved for debuggers, coverage, profilers and optimizers."""
 
 
 @contextmanager
 def told_of_calls(thread: Waiter, points: Points) -> Iterator[None]:
-    """Inside of the block this thread, which runs it, is told of instructions; from 3.12 on `monitored` does that."""
+    """Trace the current thread during the block. Does nothing on Python 3.12 and later; see `monitor_threads`."""
     if sys.version_info >= (3, 12):
         yield
         return
@@ -48,7 +49,7 @@ def told_of_calls(thread: Waiter, points: Points) -> Iterator[None]:
 
 @contextmanager
 def monitored(points: Points) -> Iterator[None]:
-    """Inside of the block, all threads under control are told of instructions; before 3.12 `told_of_calls` does that."""
+    """Trace all controlled threads during the block. Does nothing on Python 3.11; see `trace_thread`."""
     if sys.version_info < (3, 12):
         yield
         return

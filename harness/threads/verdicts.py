@@ -1,4 +1,4 @@
-"""What is wrong with a run of threads, if anything: they hang, an operation raises, or no order explains what they saw."""
+"""Checks one run of threads for hangs, unexpected exceptions and non-linearizable histories."""
 
 from __future__ import annotations
 
@@ -18,14 +18,20 @@ from .execution import StressRun
 from .thread import Stuck
 
 Alone: TypeAlias = Callable[[Sequence[Event], Sequence[Event]], bool]
-"""Whether an object in which one thread alone has put some elements lets others wait, too: told by their invocations."""
+"""Given the invocations that filled an object and those that block, returns whether they also block without concurrency."""
 
 
 def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted | Undecided | None:
-    """What is wrong; None when one order explains all that the threads saw."""
+    """Return the problem with a run, or None if its history is linearizable and nothing hangs or raises."""
     if execution.raised:
-        told = [str(each) for each in execution.raised]
-        return _refuted("exception", "an operation raises what it does not raise alone:", told, execution, model)
+        lines = [str(each) for each in execution.raised]
+        return _refuted(
+            "exception",
+            "an operation raises an exception that it does not raise in a single thread:",
+            lines,
+            execution,
+            model,
+        )
     if not execution.stuck:
         return _linearizable(execution.events, model)
     waiting = _open(execution.events)
@@ -35,7 +41,9 @@ def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted
         return wrong
     if any(each.is_unseen for each in execution.stuck):
         where = "; ".join(each.words for each in execution.stuck)
-        return Undecided(f"threads hang, or wait for long, and nobody can see for what: {where}", checker="stress")
+        return Undecided(
+            f"threads hang or wait for a long time outside the scheduler's control: {where}", checker="stress"
+        )
     why = _why_not_wait(execution.stuck, ended, waiting, model, wait_alone)
     return _refuted("hang", why, [each.words for each in execution.stuck], execution, model) if why else None
 
@@ -43,44 +51,44 @@ def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted
 def _why_not_wait(
     stuck: Sequence[Stuck], ended: Sequence[Event], waiting: Sequence[Event], model: Model[Any], wait_alone: Alone
 ) -> str:
-    """Why threads should not wait for ever, or "".
+    """Return the reason why the blocked threads are a bug, or "" if they may block.
 
-    They may wait for an element while there is none, and for room while there are elements, if they do so alone, too. So
-    nobody has to say which operations wait, and a wake-up that is lost is found.
+    A thread may wait for an element while the object is empty. It may wait for capacity while the object is not empty,
+    if it also does so without concurrency. This finds lost wakeups without the user declaring which operations block.
     """
     if any(each.is_locked_out for each in stuck):
-        return "deadlock, no thread can go on:"
+        return "deadlock, no thread can continue:"
     take = next((action for action in sorted(model.actions) if _takes(model, action)), None)
     if take is None or not waiting:
-        return "no thread can go on:"
+        return "no thread can continue:"
     is_empty = _is_empty(ended, replace(waiting[0], action=take), model)
     takers = [event for event in waiting if _takes(model, event.action)]
     if len(takers) == len(waiting):
-        return "" if is_empty else "threads wait for an element, and there is one:"
-    return "no thread can go on:" if takers or is_empty or not wait_alone(_held(ended, take), waiting) else ""
+        return "" if is_empty else "threads wait for an element although one is available:"
+    return "no thread can continue:" if takers or is_empty or not wait_alone(_held(ended, take), waiting) else ""
 
 
 def _held(ended: Sequence[Event], take: str) -> list[Event]:
-    """The invocations that put in what nobody has taken out; elements are unique."""
+    """Return the invocations that added the elements still in the object. Elements are unique."""
     taken = [event.value for event in ended if event.kind is Kind.OK and event.action == take]
     return [event for event in ended if event.kind is Kind.INVOKE and event.action != take and event.value not in taken]
 
 
 def _open(events: Sequence[Event]) -> list[Event]:
-    """The invocations without a completion."""
+    """Return the pending invocations."""
     last = {event.process: event for event in events}
     return [event for event in last.values() if event.kind is Kind.INVOKE]
 
 
 def _takes(model: Model[Any], action: str) -> bool:
-    """Whether it answers with an element that it takes out."""
+    """Return whether `action` removes an element and returns it."""
     return action not in acknowledgements(model) and not is_pure(model, Call(action), 1)
 
 
 def _is_empty(ended: Sequence[Event], taker: Event, model: Model[Any]) -> bool:
-    """Whether who takes an element in the end may find none."""
-    asked = [replace(taker, kind=kind, value=None) for kind in (Kind.INVOKE, Kind.OK)]
-    events = [replace(event, index=at) for at, event in enumerate([*ended, *asked])]
+    """Return whether a final removal could find the object empty."""
+    probe = [replace(taker, kind=kind, value=None) for kind in (Kind.INVOKE, Kind.OK)]
+    events = [replace(event, index=at) for at, event in enumerate([*ended, *probe])]
     return _linearizable(events, model) is None
 
 
@@ -92,7 +100,7 @@ def _linearizable(events: Sequence[Event], model: Model[Any]) -> Refuted | Undec
 
 
 def history_of(execution: StressRun, model: Model[Any]) -> History:
-    """What the threads saw; each is a process."""
+    """Return the history of a run, with one process per thread."""
     return _history(execution.events, model)
 
 
@@ -102,34 +110,34 @@ def _history(events: Sequence[Event], model: Model[Any]) -> History:
 
 
 def is_explained_by_completions(events: Sequence[Event], model: Model[Any]) -> bool:
-    """Whether operations could have taken effect in the order in which they ended; most have, and no search is needed."""
+    """Return whether completion order is a valid linearization. It usually is, which avoids a search."""
     begun: dict[Any, Event] = {}
     states: dict[Any, Any] = {}
     for event in events:
         if event.kind is Kind.INVOKE:
             begun[event.process] = event
         elif event.kind is Kind.OK:
-            asked = begun[event.process]
-            argument = None if isinstance(asked.value, Missing) else asked.value
+            invocation = begun[event.process]
+            argument = None if isinstance(invocation.value, Missing) else invocation.value
             call = Call(event.action, event.key, argument)
-            shard = shard_of(model, call)
-            state = states.get(shard, model.initial())
+            partition = shard_of(model, call)
+            state = states.get(partition, model.initial())
             agreeing = (
                 after
-                for after, answer in model.step(state, call)
-                if isinstance(event.value, Missing) or same(answer, event.value)
+                for after, result in model.step(state, call)
+                if isinstance(event.value, Missing) or same(result, event.value)
             )
             try:
-                states[shard] = next(agreeing)
+                states[partition] = next(agreeing)
             except StopIteration:
                 return False
     return True
 
 
-def _refuted(kind: str, first: str, told: Sequence[str], execution: StressRun, model: Model[Any]) -> Refuted:
+def _refuted(kind: str, first: str, lines: Sequence[str], execution: StressRun, model: Model[Any]) -> Refuted:
     history = history_of(execution, model)
     pending = tuple(operation for operation in history.operations if operation.is_pending)
-    anomaly = Anomaly(kind, (first, *(f"  {line}" for line in told)), operations=pending, history=history)
+    anomaly = Anomaly(kind, (first, *(f"  {line}" for line in lines)), operations=pending, history=history)
     return Refuted(
         anomaly,
         checker="stress",

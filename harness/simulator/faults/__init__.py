@@ -1,4 +1,4 @@
-"""How the simulator does each kind of fault."""
+"""The simulator's implementation of each kind of fault."""
 
 from __future__ import annotations
 
@@ -14,4 +14,4 @@ ACTIONS: Final[Mapping[str, Action]] = {
     **membership.ACTIONS,
     **disks.ACTIONS,
 }
-"""By the name of the kind in `harness.faults.FAULTS`."""
+"""The implementation of each kind in `harness.faults.FAULTS`, by name."""

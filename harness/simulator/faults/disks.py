@@ -1,7 +1,7 @@
-"""How disks are hit: the node sees its own otherwise, or meets with something when it starts.
+"""Disk faults. Each one either wraps the node's disk or runs a hook when the node starts.
 
-A node that a fault of its disk has stopped stays down until that fault ends, or until something else starts it, such as
-the end of a crash.
+A node that a disk fault has stopped stays down until the fault ends, or until something else restarts it, such as the
+end of a crash.
 """
 
 from __future__ import annotations
@@ -20,53 +20,46 @@ from .nodes import to_each
 
 
 class Acting:
-    """A disk that a fault acts on, as the node sees it; here it does nothing."""
+    """The base class of disk wrappers. It forwards every call."""
 
-    def __init__(self, machine: Machine, fault: Fault, luck: SeededRng, disk: DiskAsSeen) -> None:
-        self.machine, self.fault, self.luck, self.disk = machine, fault, luck, disk
+    def __init__(self, machine: Machine, fault: Fault, rng: SeededRng, disk: DiskAsSeen) -> None:
+        self.machine, self.fault, self.rng, self.disk = machine, fault, rng, disk
 
     @property
     def sync_ns(self) -> int:
-        """As without the fault."""
         return self.disk.sync_ns
 
     def store(self, key: Key, value: Any, /) -> None:
-        """As without the fault."""
         self.disk.store(key, value)
 
     def erase(self, key: Key, /) -> None:
-        """As without the fault."""
         self.disk.erase(key)
 
     def flush(self) -> None:
-        """As without the fault."""
         self.disk.flush()
 
 
 class Slow(Acting):
-    """A sync takes longer."""
+    """A disk whose syncs take `amount_ns` longer."""
 
     @property
     def sync_ns(self) -> int:
-        """Longer."""
         self.machine.kernel.fire(self.fault.fault)
         return self.disk.sync_ns + self.fault.amount_ns
 
 
 class Full(Acting):
-    """There is no room for another write."""
+    """A full disk: any write stops the node."""
 
-    def store(self, key: Key, value: Any, /) -> None:  # noqa: ARG002  # they find no place
-        """Stop the node."""
+    def store(self, key: Key, value: Any, /) -> None:  # noqa: ARG002  # noqa: ARG002  # the write is lost
         self.machine.stop(self.fault.fault)
 
 
 class Failing(Acting):
-    """A sync may fail."""
+    """A disk whose syncs fail with probability `rate`. A failure loses the unsynced writes and stops the node."""
 
     def flush(self) -> None:
-        """Do it, or lose all that it was to make durable, and stop the node."""
-        if self.luck.random() < self.fault.rate:
+        if self.rng.random() < self.fault.rate:
             self.machine.disk.crash()
             self.machine.stop(self.fault.fault)
         else:
@@ -74,7 +67,7 @@ class Failing(Acting):
 
 
 def _seen_as(kind: type[Acting]) -> Action:
-    """Nodes see their disks like that until the fault ends."""
+    """Return an action that wraps the targets' disks with `kind` until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
         return _recovering(machine, fault, machine.change_disk(partial(kind, machine, fault, _luck(machine, fault))))
@@ -83,7 +76,7 @@ def _seen_as(kind: type[Acting]) -> Action:
 
 
 def _at_start(do: Callable[[Machine, Fault, SeededRng], object]) -> Action:
-    """This happens whenever a node starts, until the fault ends."""
+    """Return an action that calls `do` on each start of a target until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
         hook = partial(do, machine, fault, _luck(machine, fault))
@@ -94,7 +87,7 @@ def _at_start(do: Callable[[Machine, Fault, SeededRng], object]) -> Action:
 
 
 def _recovering(machine: Machine, fault: Fault, undo: Undo) -> Undo:
-    """Undo it, and start the node again if it stopped because of that."""
+    """Extend `undo` to restart the node if the fault stopped it."""
 
     def undone() -> None:
         undo()
@@ -104,13 +97,13 @@ def _recovering(machine: Machine, fault: Fault, undo: Undo) -> Undo:
 
 
 def _luck(machine: Machine, fault: Fault) -> SeededRng:
-    """Of one fault on one disk, so that no other fault shifts it."""
+    """Return a separate random stream for this fault and disk, so that other faults do not shift its draws."""
     kernel = machine.kernel
     return SeededRng(stream(kernel.plan.seed, fault.fault, f"{machine.name}@{kernel.now}"))
 
 
-def _rot(machine: Machine, fault: Fault, luck: SeededRng) -> None:
-    if machine.disk.rot(fault.rate, luck):
+def _rot(machine: Machine, fault: Fault, rng: SeededRng) -> None:
+    if machine.disk.rot(fault.rate, rng):
         machine.kernel.fire(fault.fault)
 
 

@@ -1,4 +1,4 @@
-"""How messages are hit: by a rule that is in force until the fault ends."""
+"""Network faults. Each one activates a rule until the fault ends."""
 
 from __future__ import annotations
 

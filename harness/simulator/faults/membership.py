@@ -1,4 +1,4 @@
-"""How nodes come and go: the cluster decides who is a member, and the operator asks it to (see `Variant.operator`)."""
+"""Membership faults. The operator requests each change from the system under test (see `Variant.operator`)."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def _roll_back(cluster: Cluster, fault: Fault) -> Undo:
 
 
 def _replaced(cluster: Cluster, machine: Machine, joins: str) -> Undo:
-    """A node is gone for ever, and another one is to be a member in its place."""
+    """Remove a node permanently, and ask the cluster to replace it with `joins`."""
     machine.retire("replaced")
     cluster.operator.ask("leave", machine.name)
     cluster.operator.ask("join", joins)
@@ -59,7 +59,7 @@ def _replaced(cluster: Cluster, machine: Machine, joins: str) -> Undo:
 
 
 def _nothing() -> None:
-    """What nodes that come or go leave behind stays."""
+    """Do nothing: membership changes are not undone."""
 
 
 ACTIONS: Final[Mapping[str, Action]] = {"join": _join, "leave": _leave, "wipe": _wipe, "rollback": _roll_back}

@@ -1,4 +1,4 @@
-"""How nodes are stopped, and how they and their clocks are slowed down or put off."""
+"""Node and clock faults: crashes, pauses, slow nodes, and clock offsets, drift and jumps."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..machine import Machine, Undo
 
 
 def to_each(do: Callable[[Machine, Fault], Undo]) -> Action:
-    """Do this to each machine that is hit; it is undone in the same order."""
+    """Return an action that applies `do` to each target machine, and undoes it in the same order."""
 
     def action(cluster: Cluster, fault: Fault) -> Undo:
         undoings = [do(machine, fault) for machine in cluster.hit_by(fault)]
@@ -68,7 +68,7 @@ def _strobe(machine: Machine, fault: Fault) -> Undo:
     began = machine.kernel.now
 
     def off(now: int) -> int:
-        """Away after the first jump, back after the second, and so on."""
+        """Return the offset, which odd jumps apply and even jumps remove."""
         jumps = 1 + (now - began) * fault.count // SECOND
         return fault.amount_ns * (jumps % 2)
 

@@ -1,0 +1,38 @@
+"""The simulator as a `World`. It is defined here because replaying a plan checks the claims about its system."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from ..checkers.verdict import describe
+from ..harness.campaigns.store import Store
+from ..harness.plan import Plan, module_of
+from ..harness.simulator.run import Run, Simulator
+from ..harness.world import ReplayOptions, World
+from . import verification
+from .registry import Registry, open_registry
+from .verification import Replayed
+
+
+def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
+    """Return a registry that includes the system of the plan at `path`, and warn about broken plug-ins."""
+    registry = open_registry(options.modules or filter(None, [module_of(path)]))
+    for problem in registry.problems:
+        options.warn(problem)
+    return registry
+
+
+class SimulatorWorld(Simulator, World[Plan, Run, Replayed]):
+    """The deterministic simulator. A replay is exact."""
+
+    @classmethod
+    def save(cls, checked: Replayed, store: Path, name: str, /) -> Path:
+        verdicts = [{"claim": claim, **describe(verdict)} for claim, verdict in checked.verdicts.items()]
+        return Store(store).keep(name, checked.run, verdicts, world=cls.name)
+
+    @classmethod
+    def replay(cls, path: Path, options: ReplayOptions, /) -> Replayed:
+        """Run the plan with a full trace, check its claims, and save the new run."""
+        result = verification.replay(path, open_plan_registry(path, options))
+        cls.save(result, options.store, f"replay-{result.digest[:12]}")
+        return result

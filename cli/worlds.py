@@ -1,0 +1,75 @@
+"""Printing of replay results. A built-in world prints the same output as the command that saved the run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+from .live import print_servers_result
+from .maelstrom import print_maelstrom_result
+from .output import Output
+from .status import Status, gravest, status_of
+from .stress import print_stress_result
+
+if TYPE_CHECKING:
+    from ..checkers.verdict import Verdict
+    from ..claims.exhaustive.counterexample import ScheduleReplayResult
+    from ..claims.verification import Replayed
+
+
+def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
+    """Print a plain verdict. This is the printer for worlds that are not in `PRINTERS`."""
+    from ..checkers.verdict import describe
+    from ..harness.modules import as_typed
+    from ..reports.story import told
+
+    fields = describe(verdict)
+    output.show(lambda: told(as_typed(path), fields))
+    output.emit_json({**fields, "plan": str(path.absolute())})
+    return status_of(fields["verdict"])
+
+
+def _print_simulation(output: Output, path: Path, result: Replayed) -> Status:
+    from ..reports.answers import replay_answer
+
+    output.show(lambda: replay_answer(result))
+    return _report_claims(output, path, result)
+
+
+def _print_schedule(output: Output, path: Path, result: ScheduleReplayResult) -> Status:
+    from ..reports.schedules import schedule_answer
+
+    output.show(lambda: schedule_answer(result.replayed, result.skipped))
+    return _report_claims(output, path, result.replayed)
+
+
+def _report_claims(output: Output, path: Path, result: Replayed) -> Status:
+    """Emit the JSON and return the exit status. A different digest from unchanged code is a usage error."""
+    output.emit_json(
+        {
+            "plan": str(path.absolute()),
+            "digest": result.digest,
+            "expected": result.expected,
+            "differs_at": result.differs_at,
+            "claims": result.results,
+        }
+    )
+    status = gravest(status_of(row.verdict) for row in result.results)
+    if not result.is_same_code or result.expected in {"", result.digest}:
+        return status
+    output.complain(
+        f"{path}: the replay differs from the saved run: digest {result.digest}, expected {result.expected}. "
+        "The code has not changed; does the system use the system clock or its own random number generator?"
+    )
+    return gravest([status, Status.MISUSE])
+
+
+PRINTERS: Final[Mapping[str, Callable[[Output, Path, Any], Status]]] = {
+    "simulator": _print_simulation,
+    "exhaustive": _print_schedule,
+    "maelstrom": lambda output, _, result: print_maelstrom_result(output, result),
+    "threads": lambda output, path, result: print_stress_result(output, str(path), result),
+    "servers": lambda output, _, result: print_servers_result(output, result),
+}
+"""For each world, the function that prints the result of `World.replay` and returns the exit status."""

@@ -1,0 +1,82 @@
+"""The Maelstrom world: programs that speak Maelstrom's protocol, run as nodes of the simulator."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from msgspec.structs import replace
+
+from ...histories.errors import UsageError
+from ...histories.history import HistoryBuilder
+from ..campaigns.store import Store
+from ..faults import FAULTS, disks
+from ..plan import Plan, read_plan
+from ..programs.governor import Ungoverned, time_mode_name
+from ..world import ReplayOptions, World
+from .runs import ProgramRun, keep, run_program
+
+
+@dataclass(frozen=True)
+class Trial:
+    """The result of testing a Maelstrom program.
+
+    Attributes:
+        made: The run that decides the verdict: the shrunk failure, else the first undecided run, else the last run.
+        folder: The folder in which that run is saved.
+        runs: The number of seeds tried.
+        repeats: Whether running its plan again gave the same digest, or None if that was not tried.
+        given_up: The reason why each preferred time mode did not work.
+        starts: The number of processes started while shrinking.
+        is_spent: Whether shrinking stopped at the limit on process starts.
+    """
+
+    made: ProgramRun
+    folder: Path
+    runs: int = 1
+    repeats: bool | None = None
+    given_up: tuple[str, ...] = ()
+    starts: int = 0
+    is_spent: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
+    """Runs the program that a plan names. A replay is exact in virtual time. The fields are options of `run_program`."""
+
+    name = "maelstrom"
+    faults = frozenset(FAULTS) - {"rollback", *(kind.name for kind in disks.KINDS)}
+
+    trace: Literal["notes", "full"] = "notes"
+    takes_offer: bool = False
+    history: HistoryBuilder | None = None
+
+    def why_unsupported(self, fault: str, /) -> str:
+        if fault in FAULTS and fault not in self.faults:
+            return "a program's disk is a folder, and wipe is the only fault that can change it"
+        return super().why_unsupported(fault)
+
+    def run(self, plan: Plan, /) -> ProgramRun:
+        # The simulator reports unknown kinds, with suggestions.
+        self.check_faults(sorted(fault.fault for fault in plan.faults if fault.fault in FAULTS))
+        return run_program(plan, trace=self.trace, takes_offer=self.takes_offer, history=self.history)
+
+    @classmethod
+    def save(cls, checked: ProgramRun, store: Path, name: str, /) -> Path:
+        return keep(checked, Store(store), name, world=cls.name)
+
+    @classmethod
+    def replay(cls, path: Path, options: ReplayOptions, /) -> Trial:
+        """Run the plan again and save the new run."""
+        plan = read_plan(path)
+        if plan.program is None:
+            raise UsageError(f"{path}: the plan has no `program`; use a plan saved by `upheld maelstrom`")
+        program = replace(plan.program, home=str((path.parent / plan.program.home).resolve()))
+        try:
+            checked = cls(trace="notes" if program.time == "real" else "full").run(replace(plan, program=program))
+        except Ungoverned as error:
+            mode = time_mode_name(program.time)
+            raise UsageError(f"{path}: time mode {mode!r} does not work for this program: {error}") from error
+        repeats = checked.run.digest == plan.expect.digest if plan.expect.digest else None
+        return Trial(checked, cls.save(checked, options.store, f"replay-{checked.run.digest[:12]}"), repeats=repeats)
