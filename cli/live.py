@@ -72,7 +72,7 @@ def live(
     Each server runs on loopback in its own folder, and stops when this command ends. The logs, plan and history are saved in the store.
     """
     from ..harness.modules import fetch, model_of
-    from ..harness.servers.drawing import fault_names
+    from ..harness.servers.generation import fault_names
     from ..harness.servers.world import ClusterConfig, run_on_new_cluster
 
     model_of(model)  # fail before any server is started

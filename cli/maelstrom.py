@@ -18,7 +18,7 @@ from .status import Status, status_of
 
 if TYPE_CHECKING:
     from ..harness.maelstrom.plans import Setup
-    from ..harness.maelstrom.world import Trial
+    from ..harness.maelstrom.world import MaelstromResult
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -74,7 +74,7 @@ class MaelstromOptions:
         """
         from ..checkers.maelstrom import consistency_ids
         from ..harness.maelstrom.operations import KeyLimits
-        from ..harness.maelstrom.plans import Setup, Terms
+        from ..harness.maelstrom.plans import MaelstromSettings, Setup
         from ..harness.plan import Program
 
         consistency = consistency_ids(self.consistency_models) if self.consistency_models else None
@@ -98,7 +98,7 @@ class MaelstromOptions:
             recovery_ns=nanoseconds("--recovery", self.recovery),
             timeout_ns=nanoseconds("--client-timeout", self.client_timeout or 0),
             keys=KeyLimits(count=self.key_count, writes_max=self.max_writes_per_key, steps_max=self.max_txn_length),
-            terms=Terms(self.topology, self._share(), consistency),
+            terms=MaelstromSettings(self.topology, self._share(), consistency),
         )
 
     def _command(self) -> list[str]:
@@ -153,10 +153,10 @@ def maelstrom(
     if os.name != "posix":
         raise UsageError("running programs requires Linux or another POSIX system; on Windows, use WSL")
     from ..harness.campaigns.store import Store
-    from ..harness.maelstrom.trial import try_program
+    from ..harness.maelstrom.campaign import run_campaign
     from ..harness.plan import Timing
-    from ..harness.programs.command import ways
-    from ..harness.programs.governor import time_mode_name
+    from ..harness.programs.command import time_modes
+    from ..harness.programs.time_control import time_mode_name
 
     words, seed = arguments or [], output.seed or 0
     setup = options.setup(words[1:] if words[:1] == ["test"] else words)
@@ -167,9 +167,9 @@ def maelstrom(
         def show_progress(text: str) -> None:
             line.told = text
 
-        trial = try_program(
+        trial = run_campaign(
             setup,
-            [modes[time_mode_name(time)]] if is_forced else ways(setup.program),
+            [modes[time_mode_name(time)]] if is_forced else time_modes(setup.program),
             Store(store),
             is_forced=is_forced,
             seeds=range(seed, seed + test_count),
@@ -179,10 +179,10 @@ def maelstrom(
     return print_maelstrom_result(output, trial)
 
 
-def print_maelstrom_result(output: Output, result: Trial) -> Status:
-    from ..reports.programs import described, trial_answer
+def print_maelstrom_result(output: Output, result: MaelstromResult) -> Status:
+    from ..reports.programs import describe_result, render_result
 
-    fields = described(result)
-    output.show(lambda: trial_answer(result, fields))
+    fields = describe_result(result)
+    output.show(lambda: render_result(result, fields))
     output.emit_json(fields)
     return status_of(fields["verdict"])

@@ -38,9 +38,9 @@ def _print_simulation(output: Output, path: Path, result: Replayed) -> Status:
 
 
 def _print_schedule(output: Output, path: Path, result: ScheduleReplayResult) -> Status:
-    from ..reports.schedules import schedule_answer
+    from ..reports.schedules import render_schedule_replay
 
-    output.show(lambda: schedule_answer(result.replayed, result.skipped))
+    output.show(lambda: render_schedule_replay(result.replayed, result.skipped))
     return _report_claims(output, path, result.replayed)
 
 

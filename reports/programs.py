@@ -11,14 +11,14 @@ from rich.console import Group, RenderableType
 from rich.text import Text
 
 from ..checkers.verdict import describe
-from ..harness.maelstrom.world import Trial
+from ..harness.maelstrom.world import MaelstromResult
 from ..harness.modules import as_typed
 from .answers import STORY_LINES, short_replay
 from .faults import faults_in
 from .story import told
 from .words import counted, indented, listed, shortened, to_type, whole
 
-TIMES: Final = {
+TIME_MODE_NOTES: Final = {
     "says": "virtual time (cooperative): the program signals when it is idle",
     "preload": "virtual time (preload library)",
     "kernel": "virtual time (kernel): idleness is read from /proc",
@@ -28,7 +28,7 @@ FAULTS_NAMED: Final = 3
 WIDTH_MAX: Final = 220
 
 
-def described(result: Trial) -> dict[str, Any]:
+def describe_result(result: MaelstromResult) -> dict[str, Any]:
     """Return the fields of the JSON output."""
     checked, run = result.made, result.made.run
     return {
@@ -53,9 +53,9 @@ def described(result: Trial) -> dict[str, Any]:
     }
 
 
-def _notes(result: Trial) -> Iterator[str]:
+def _notes(result: MaelstromResult) -> Iterator[str]:
     checked, expected = result.made, result.made.run.plan.expect
-    yield TIMES[checked.program.time]
+    yield TIME_MODE_NOTES[checked.program.time]
     if result.given_up:
         yield f"no better time mode works: {'; '.join(dict.fromkeys(result.given_up))}"
     if expected.anomaly and checked.anomaly not in expected.anomaly.values():
@@ -72,7 +72,7 @@ def _notes(result: Trial) -> Iterator[str]:
         yield f"shrinking stopped after {result.starts:,} process starts; raise --shrink-starts to continue"
 
 
-def trial_answer(result: Trial, verdict: Mapping[str, Any]) -> RenderableType:
+def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> RenderableType:
     """Render the result as text. `verdict` holds the fields of the JSON output."""
     checked, run = result.made, result.made.run
     if checked.anomaly:

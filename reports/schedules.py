@@ -49,7 +49,7 @@ def exhaust_answer(result: Exhausted) -> RenderableType:
     )
 
 
-def schedule_answer(replayed: Replayed, skipped: Sequence[int]) -> RenderableType:
+def render_schedule_replay(replayed: Replayed, skipped: Sequence[int]) -> RenderableType:
     """Render the verdicts and the steps of a replayed schedule."""
     plan = replayed.run.plan
     assert isinstance(plan, ScheduledPlan), "the run must have a schedule"

@@ -14,7 +14,7 @@ from ...checkers.runs.notes import quote
 from ...checkers.verdict import Refuted, Undecided, Verdict, describe
 from ...harness.campaigns.source import code_digest
 from ...harness.campaigns.store import Store
-from ...harness.exhaustive.observer import failure_of_checker
+from ...harness.exhaustive.observer import describe_checker_error
 from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move, ScheduledPlan, read_scheduled
 from ...harness.plan import Expectation
@@ -98,7 +98,7 @@ def judged(claim: Claim, evidence: Evidence) -> Verdict:
     try:
         verdict = checker(evidence)
     except Exception as error:  # noqa: BLE001  # noqa: BLE001  # the checker may require a timed run
-        return Undecided(failure_of_checker(error))
+        return Undecided(describe_checker_error(error))
     if not isinstance(verdict, Refuted):
         return verdict
     quoted = {quote(note): f"  in step {note.time}: {note}" for note in evidence.trace}

@@ -116,7 +116,7 @@ class Store:
         Raises:
             UsageError: A plan cannot be read.
         """
-        return [_kept(path.parent) for path in sorted(self.root.absolute().glob("*/*/plan.json"))]
+        return [_summarize(path.parent) for path in sorted(self.root.absolute().glob("*/*/plan.json"))]
 
     def find(self, name: str) -> Path:
         """Return the folder of the run named `<run>`, `<system>/<run>` or `latest`.
@@ -204,7 +204,7 @@ def _running(process: int) -> str:
     return f"running-{process}-"
 
 
-def _kept(folder: Path) -> StoredRun:
+def _summarize(folder: Path) -> StoredRun:
     plan = read_plan(folder / "plan.json")
     verdicts = read_verdicts(folder) if (folder / "verdicts.json").is_file() else []
     return StoredRun(

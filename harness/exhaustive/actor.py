@@ -16,7 +16,7 @@ from ...histories.values import freeze
 from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
 from ..plan import Plan
 from ..randomness import SeededRng, stream
-from ..simulator.kernel import place_of
+from ..simulator.kernel import locate_error
 from ..simulator.messages import require_immutable
 from ..system import Variant
 from .schedule import Envelope, Move
@@ -25,7 +25,7 @@ from .snapshot import snapshot
 Observation: TypeAlias = Note | Event
 """What checkers observe: a trace note or a history event."""
 
-LIFE_NS: Final = 86_400 * SECOND
+INCARNATION_OFFSET_NS: Final = 86_400 * SECOND
 """The offset between the clocks of successive incarnations."""
 
 
@@ -114,7 +114,7 @@ class Actor(ABC):
     def _make(self, factory: Any, **more: Any) -> None:
         self._lives += 1
         self._code, self._timers, self._out = None, {}, RecordingOutbox()
-        self.clock = TimerClock((self._lives - 1) * LIFE_NS)
+        self.clock = TimerClock((self._lives - 1) * INCARNATION_OFFSET_NS)
         rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._lives}"))
         context = Context(self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **more)
         try:
@@ -163,8 +163,8 @@ class Actor(ABC):
     def _found(self, error: Exception) -> str:
         if isinstance(error, UpheldError | MemoryError):
             raise error
-        self._reaction.findings.append(f"{type(error).__name__}: {error} ({place_of(error)})")
-        return f"{type(error).__name__} at {place_of(error)}"
+        self._reaction.findings.append(f"{type(error).__name__}: {error} ({locate_error(error)})")
+        return f"{type(error).__name__} at {locate_error(error)}"
 
     @abstractmethod
     def _start_incarnation(self) -> None:

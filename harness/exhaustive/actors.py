@@ -10,7 +10,7 @@ from ...histories.event import MISSING, Event, Kind
 from ...histories.values import Value, freeze, identity, to_json
 from ...impl.node import Effect, Invocation
 from ..plan import Plan
-from ..simulator.caller import resolve
+from ..simulator.client_session import resolve
 from ..simulator.disk import NodeDisk
 from ..system import Variant
 from .actor import Actor

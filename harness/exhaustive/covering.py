@@ -8,33 +8,33 @@ from typing import Final, TypeAlias
 
 from .space import Amounts, bits_of
 
-ANYBODY: Final = -1
+ANY_ACTOR: Final = -1
 
-Means: TypeAlias = tuple[int, Amounts, int]
+Resources: TypeAlias = tuple[int, Amounts, int]
 """The resources of a state: the messages in flight, the remaining bounds, and the actor that must move next."""
 
-FEW: Final = 16
+LINEAR_SCAN_MAX: Final = 16
 """The largest list that is searched linearly. Longer lists use an index."""
 
 
-class Covering(list[Means]):
+class Covering(list[Resources]):
     """The resources of the visited states that have the same actors and observers."""
 
     __slots__ = ("_holders", "_indexed")
 
-    def admit(self, resources: Means) -> bool:
+    def admit(self, resources: Resources) -> bool:
         """Add `resources` unless an existing entry covers them, and return whether they were added."""
         bag, left, turn = resources
-        for other_bag, other_left, other_turn in self if len(self) <= FEW else self._holding(bag):
-            if bag & other_bag == bag and other_turn in {ANYBODY, turn} and all(map(ge, other_left, left)):
+        for other_bag, other_left, other_turn in self if len(self) <= LINEAR_SCAN_MAX else self._holding(bag):
+            if bag & other_bag == bag and other_turn in {ANY_ACTOR, turn} and all(map(ge, other_left, left)):
                 return False
         self.append(resources)
-        if len(self) == FEW:
+        if len(self) == LINEAR_SCAN_MAX:
             self._holders: dict[int, int] = {}
             self._indexed = 0
         return True
 
-    def _holding(self, bag: int) -> Iterator[Means]:
+    def _holding(self, bag: int) -> Iterator[Resources]:
         """Yield the entries that contain all messages in `bag`. The index maps each message to a bit set of entries."""
         holders = self._holders
         for place in range(self._indexed, len(self)):
@@ -47,12 +47,12 @@ class Covering(list[Means]):
         return (self[place.bit_length() - 1] for place in bits_of(places))
 
 
-class Uncovered(set[Means]):
+class ExactSet(set[Resources]):
     """The replacement for `Covering` in a search without reductions."""
 
     __slots__ = ()
 
-    def admit(self, resources: Means) -> bool:
+    def admit(self, resources: Resources) -> bool:
         """Add `resources` and return whether they are new."""
         is_new = resources not in self
         self.add(resources)

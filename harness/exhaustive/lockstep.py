@@ -25,7 +25,7 @@ Place: TypeAlias = tuple[int, int]
 Numbers: TypeAlias = tuple[int, ...]
 
 
-def goes_in_step(mapping: LogMap) -> bool:
+def is_incremental(mapping: LogMap) -> bool:
     """Return whether a trace mapping reads notes one at a time. One that needs the whole trace cannot be used here."""
     read = getattr(mapping, "read", None)
     return not hasattr(mapping, "knowing") and (read is None or inspect.isgeneratorfunction(read))
@@ -44,7 +44,7 @@ class LockStep:
 
     def heeds(self, seen: Observation, /) -> bool:
         """Return whether `seen` is a note that belongs to a protocol run."""
-        return isinstance(seen, Note) and (self._run_of is None or self._run_of(_named(seen)) is not None)
+        return isinstance(seen, Note) and (self._run_of is None or self._run_of(_to_event(seen)) is not None)
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
         runs = dict(self._states[state])
@@ -59,7 +59,7 @@ class LockStep:
     def _by_run(self, seen: tuple[Note, ...]) -> dict[Any, tuple[Note, ...]]:
         parts: dict[Any, tuple[Note, ...]] = {}
         for note in seen:
-            run = self._run_of and self._run_of(_named(note))
+            run = self._run_of and self._run_of(_to_event(note))
             parts[run] = (*parts.get(run, ()), note)
         return parts
 
@@ -67,7 +67,7 @@ class LockStep:
         if first not in self._followers:
             starting = getattr(self._mapping, "starting", lambda _: self._mapping)
             self._followers[first] = (
-                _Follower(starting(_named(first)), ())
+                _Follower(starting(_to_event(first)), ())
                 if self._run_of
                 else _Follower(starting(self._header), (self._header,))
             )
@@ -119,15 +119,15 @@ class _Follower:
     def _read_on(self, reading: int, seen: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
         """Return the reader's state after these notes, the events that it emits for them, and the events that it buffers."""
         past, done = self._readings[reading]
-        past = (*past, *map(_named, seen))
-        memory, given, held_back = _paused(self._mapping, past)
+        past = (*past, *map(_to_event, seen))
+        memory, given, held_back = _read_until_blocked(self._mapping, past)
         new, last = (
             tuple(self._events.number(snapshot(each), each) for each in some) for some in (given[done:], held_back)
         )
         return self._readings.number(None if memory is None else (memory, last), (past, len(given))), new, last
 
 
-def _paused(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
+def _read_until_blocked(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, list[Event], list[Event]]:
     """Run the mapping's `read` until it requests the next note. Return its variables, emitted and buffered events."""
     if not hasattr(mapping, "read"):
         return (), list(past), []
@@ -141,7 +141,9 @@ def _paused(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, 
         given = len(events)
         yield IDLE
         frame = inspect.currentframe()
-        askers = takewhile(lambda each: each[0].f_code is not _paused.__code__, walk_stack(frame and frame.f_back))
+        askers = takewhile(
+            lambda each: each[0].f_code is not _read_until_blocked.__code__, walk_stack(frame and frame.f_back)
+        )
         variables = [(asker.f_lasti, sorted(asker.f_locals.items())) for asker, _ in askers]
         if given:  # otherwise it may be collecting all notes where no variable shows them
             memory = snapshot(variables, without=(fed,))
@@ -152,11 +154,11 @@ def _paused(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hashable | None, 
     return memory, events[:given], list(mapping.read(iter(past)))[given:]
 
 
-def _named(note: Note) -> Event:
+def _to_event(note: Note) -> Event:
     """Convert a note to the event that a trace mapping receives."""
     _, event = notes(Trace([note]))
     return event
 
 
-IDLE: Final = _named(Note(0, "n1", "timer", ("",)))
+IDLE: Final = _to_event(Note(0, "n1", "timer", ("",)))
 """A note that can appear anywhere in a full trace. It overwrites the last real note in the reader's loop variables."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple, Protocol
 
-from ..simulator.kernel import place_of
+from ..simulator.kernel import locate_error
 from .actor import Observation
 
 
@@ -26,10 +26,10 @@ class Observer(Protocol):
         ...
 
 
-def failure_of_checker(error: Exception) -> str:
+def describe_checker_error(error: Exception) -> str:
     """Return the reason for an undecided verdict after a checker raised `error`."""
-    return f"its checker raised {type(error).__name__}: {error} ({place_of(error)})"
+    return f"its checker raised {type(error).__name__}: {error} ({locate_error(error)})"
 
 
-class StartOver(Exception):
+class RestartSearch(Exception):
     """Raised to restart the search after an observer merged states that its checker turns out to distinguish."""

@@ -14,9 +14,9 @@ from ...histories.event import Event
 from ...histories.trace import Note, Trace
 from ..plan import Plan
 from .actor import Observation
-from .lockstep import LockStep, goes_in_step
+from .lockstep import LockStep, is_incremental
 from .numbering import Numbering
-from .observer import Halt, Observer, StartOver
+from .observer import Halt, Observer, RestartSearch
 from .replay import evidence_of
 from .snapshot import snapshot
 
@@ -25,10 +25,10 @@ def observers_of(checker: Judge, plan: Plan) -> list[Observer]:
     """Return observers that together refute exactly what `checker` refutes."""
     if isinstance(checker, AllOf):
         return [observer for each in checker.judges for observer in observers_of(each, plan)]
-    if isinstance(checker, Refines) and goes_in_step(checker.mapping):
+    if isinstance(checker, Refines) and is_incremental(checker.mapping):
         return [LockStep(checker.mapping, plan.node_ids)]
     monitor = _monitor_of(checker)
-    return [Recorded(checker, plan) if monitor is None else Monitored(monitor, plan.node_ids)]
+    return [RecordingObserver(checker, plan) if monitor is None else MonitorObserver(monitor, plan.node_ids)]
 
 
 def is_understood(checker: Judge) -> bool:
@@ -36,7 +36,7 @@ def is_understood(checker: Judge) -> bool:
     if isinstance(checker, AllOf):
         return all(map(is_understood, checker.judges))
     if isinstance(checker, Refines):
-        return goes_in_step(checker.mapping)
+        return is_incremental(checker.mapping)
     return isinstance(checker, OnHistory) or _monitor_of(checker) is not None
 
 
@@ -47,7 +47,7 @@ def _monitor_of(checker: Judge) -> SafetyProperty | None:
     return inner if isinstance(inner, SafetyProperty) and is_plain else None
 
 
-class Recorded:
+class RecordingObserver:
     """Stores all observations and runs the checker after each step. For a history checker it stores only events."""
 
     def __init__(self, checker: Judge, plan: Plan) -> None:
@@ -69,7 +69,7 @@ class Recorded:
         return len(self._pasts) - 1
 
 
-class Monitored:
+class MonitorObserver:
     """Tracks the state of a safety property's monitor.
 
     The insertion order of the monitor's dictionaries is ignored, as long as the monitor has only looked up keys in
@@ -109,7 +109,7 @@ class Monitored:
         if any(table.is_iterated for table in tables.values()):
             self._tables = [name for name, table in tables.items() if not table.is_iterated]
             self._forget()
-            raise StartOver
+            raise RestartSearch
         return Halt() if is_refuted else self._pasts.number(key, past)
 
     def _monitor(self) -> SafetyProperty:

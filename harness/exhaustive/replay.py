@@ -20,7 +20,7 @@ from .actors import actors_of
 from .schedule import Envelope, Move, ScheduledPlan
 
 
-class UntimedWorld:
+class UntimedCluster:
     """The nodes, the clients, and the messages between them.
 
     Attributes:
@@ -31,7 +31,7 @@ class UntimedWorld:
 
     def __init__(self, plan: Plan, variant: Variant) -> None:
         self.actors = {actor.name: actor for actor in actors_of(plan, variant)}
-        self.reactions = [together(actor.start() for actor in self.actors.values())]
+        self.reactions = [merge_reactions(actor.start() for actor in self.actors.values())]
         self.flight = list(self.reactions[0].sent)
 
     def take(self, move: Move) -> bool:
@@ -59,7 +59,7 @@ class UntimedWorld:
         return self.flight[place] if move.stays else self.flight.pop(place)
 
 
-def together(reactions: Iterable[Reaction]) -> Reaction:
+def merge_reactions(reactions: Iterable[Reaction]) -> Reaction:
     """Merge several reactions into one."""
     whole = Reaction()
     for each in reactions:
@@ -79,9 +79,9 @@ def run_schedule(plan: ScheduledPlan, system: System) -> tuple[Run, tuple[int, .
     variant = system.variant(plan.variant, plan.mutants)
     plan = replace(plan, settings={**variant.settings, **plan.settings})
     with fenced(plan, (variant.nodes, variant.client)):
-        world = UntimedWorld(plan, variant)
+        world = UntimedCluster(plan, variant)
         skipped = tuple(number for number, move in enumerate(plan.schedule, 1) if not world.take(move))
-    evidence, whole = evidence_of(plan, [each.seen for each in world.reactions]), together(world.reactions)
+    evidence, whole = evidence_of(plan, [each.seen for each in world.reactions]), merge_reactions(world.reactions)
     order = array("q", skipped)
     run = Run(
         plan=plan,

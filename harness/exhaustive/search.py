@@ -26,11 +26,11 @@ from ..guards import fenced
 from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
-from .covering import ANYBODY, Covering, Means, Uncovered
-from .observer import StartOver
+from .covering import ANY_ACTOR, Covering, ExactSet, Resources
+from .observer import RestartSearch
 from .observers import observers_of
 from .schedule import ScheduleBounds
-from .space import REFUTED, SPENT, StateSpace, Transition
+from .space import CONSUMABLE_BOUNDS, REFUTED, StateSpace, Transition
 
 INTERRUPTED: Final = "it was interrupted"
 
@@ -68,8 +68,8 @@ class ScheduleSearch:
         self.steps, self.is_refuted, self.cut_short = 0, False, ""
         self._parents: list[int] = []
         self._transitions: list[Transition] = []
-        self._known: dict[Parts, Covering | Uncovered] = defaultdict(Covering if options.reduces else Uncovered)
-        self._waiting: deque[tuple[Parts, Means]] = deque()
+        self._known: dict[Parts, Covering | ExactSet] = defaultdict(Covering if options.reduces else ExactSet)
+        self._waiting: deque[tuple[Parts, Resources]] = deque()
 
     @property
     def states(self) -> int:
@@ -112,15 +112,15 @@ class ScheduleSearch:
         sent = space.flight.numbers(space.started.sent)
         if len(sent) > bounds.messages:
             raise UsageError(f"the nodes send {len(sent)} messages when they start; raise the bound on messages")
-        left = tuple(getattr(bounds, name) - (len(sent) if name == "messages" else 0) for name in SPENT)
+        left = tuple(getattr(bounds, name) - (len(sent) if name == "messages" else 0) for name in CONSUMABLE_BOUNDS)
         parts = (*(0 for _ in space.automata), space.observed(0, space.sight(space.started.seen)))
-        self._admit(parts, (space.flight.with_sent(0, sent), left, ANYBODY))
+        self._admit(parts, (space.flight.with_sent(0, sent), left, ANY_ACTOR))
         self.is_refuted = parts[-1] == REFUTED
 
-    def _expand(self, state: int, parts: Parts, resources: Means) -> None:
+    def _expand(self, state: int, parts: Parts, resources: Resources) -> None:
         space, flight, reduces = self.space, self.space.flight, self._options.reduces
         bag, left, turn = resources
-        actors: Sequence[int] = range(len(space.automata)) if turn == ANYBODY else (turn,)
+        actors: Sequence[int] = range(len(space.automata)) if turn == ANY_ACTOR else (turn,)
         for actor in actors:
             address = space.automata[actor].states[parts[actor]].address
             after = list(parts)
@@ -129,14 +129,16 @@ class ScheduleSearch:
                 _, _, after[actor], sent, seen, then_left = transition
                 after[-1] = space.observed(parts[-1], seen) if seen else parts[-1]
                 then_bag = flight.with_sent(bag ^ bit, sent) if sent else bag ^ bit
-                if self._admit(tuple(after), (then_bag, then_left, ANYBODY if sent or seen or not reduces else actor)):
+                if self._admit(
+                    tuple(after), (then_bag, then_left, ANY_ACTOR if sent or seen or not reduces else actor)
+                ):
                     self._parents.append(state)
                     self._transitions.append(transition)
                     if after[-1] == REFUTED:
                         self.is_refuted = True
                         return
 
-    def _admit(self, parts: Parts, resources: Means) -> bool:
+    def _admit(self, parts: Parts, resources: Resources) -> bool:
         """Enqueue a state if it is new, and return whether it is."""
         if not self._known[parts].admit(resources):
             return False
@@ -157,7 +159,7 @@ def search(
     observers = {claim: observers_of(checker, plan) for claim, checker in checkers.items()}
     deadline = inf if options.seconds_max is None else monotonic() + options.seconds_max
     while True:  # restarts at most once for each dictionary of a monitor
-        with suppress(StartOver), collector_paused(), fenced(plan, (variant.nodes, variant.client)):
+        with suppress(RestartSearch), collector_paused(), fenced(plan, (variant.nodes, variant.client)):
             found = ScheduleSearch(StateSpace(plan, variant, bounds, observers), options)
             try:
                 found.run(bounds, deadline)

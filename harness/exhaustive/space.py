@@ -21,12 +21,12 @@ from .actor import Observation, Reaction
 from .actors import actors_of
 from .automata import Automaton
 from .numbering import Numbering
-from .observer import Halt, Observer, StartOver, failure_of_checker
-from .replay import together
+from .observer import Halt, Observer, RestartSearch, describe_checker_error
+from .replay import merge_reactions
 from .schedule import Envelope, Move, ScheduleBounds
 from .snapshot import snapshot
 
-SPENT: Final = ("crashes", "timers", "duplicates", "messages")
+CONSUMABLE_BOUNDS: Final = ("crashes", "timers", "duplicates", "messages")
 """The bounds that steps consume."""
 
 Amounts: TypeAlias = tuple[int, ...]
@@ -63,7 +63,7 @@ def bits_of(bits: int) -> Iterator[int]:
         yield bit
 
 
-class Flight:
+class MessageEncoding:
     """Encodes multisets of messages as integers, with one bit for each copy of a message.
 
     Attributes:
@@ -119,8 +119,8 @@ class StateSpace:
         self, plan: Plan, variant: Variant, bounds: ScheduleBounds, observers: Mapping[str, Sequence[Observer]]
     ) -> None:
         self.automata = [Automaton(actor) for actor in actors_of(plan, variant)]
-        self.started = together(each.started for each in self.automata)
-        self.flight = Flight()
+        self.started = merge_reactions(each.started for each in self.automata)
+        self.flight = MessageEncoding()
         self.doubts: dict[str, str] = {}
         self.reached: set[str] = set()
         self.findings = set(self.started.findings)
@@ -176,7 +176,7 @@ class StateSpace:
         after = tuple(map(sub, left, costs))
         if min(after) >= 0:
             return after
-        self.reached.update(name for name, amount in zip(SPENT, after, strict=True) if amount < 0)
+        self.reached.update(name for name, amount in zip(CONSUMABLE_BOUNDS, after, strict=True) if amount < 0)
         return None
 
     def _is_beyond_terms(self, reaction: Reaction) -> bool:
@@ -202,10 +202,10 @@ class StateSpace:
         claim, observer = self._observers[place]
         try:
             after = observer.after(state, self._parts[part])
-        except (StartOver, MemoryError):
+        except (RestartSearch, MemoryError):
             raise
         except Exception as error:  # noqa: BLE001  # noqa: BLE001  # the checker may require a timed run
-            after = Halt(failure_of_checker(error))
+            after = Halt(describe_checker_error(error))
         if not isinstance(after, Halt):
             return after
         if not after.doubt:

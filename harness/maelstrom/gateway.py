@@ -16,7 +16,7 @@ from ...histories.values import freeze, thaw
 from ...impl.node import Context, Error, Invocation, Key, Message, NodeId, Outcome, Value
 from ..system import Variant
 from .node_file import NodeFile
-from .services import Fields, refusal
+from .services import Fields, error_body
 from .wire import from_wire, to_wire
 
 ACTIONS: Final = {"read": "get", "write": "put"}
@@ -25,7 +25,7 @@ ACTIONS: Final = {"read": "get", "write": "put"}
 GIVE_UP: Final = "gateway: give up"
 
 
-class Resident:
+class LocalEndpoint:
     """The node or a local client, with its outbox (see `impl.node.ClientOutbox`).
 
     Attributes:
@@ -73,11 +73,11 @@ class Resident:
 
 def _reply(action: str, outcome: Outcome, result: Value) -> Fields:
     if outcome != "ok":
-        return refusal(Error.ABORT if outcome == "fail" else Error.TIMEOUT, str(result))
+        return error_body(Error.ABORT if outcome == "fail" else Error.TIMEOUT, str(result))
     if action == "read" and result is None:
-        return refusal(Error.KEY_DOES_NOT_EXIST, "key does not exist")
+        return error_body(Error.KEY_DOES_NOT_EXIST, "key does not exist")
     if action == "cas" and result is False:
-        return refusal(Error.PRECONDITION_FAILED, "the key holds something else")
+        return error_body(Error.PRECONDITION_FAILED, "the key holds something else")
     return {"type": f"{action}_ok"} | ({} if action in {"write", "cas"} else {"value": thaw(result)})
 
 
@@ -101,7 +101,7 @@ class Gateway:
     ) -> None:
         self.context, self.emit, self._variant, self._timeout_ns = context, emit, variant, timeout_ns
         self._local: deque[tuple[NodeId, NodeId, Message]] = deque()
-        self._node = Resident(self, context.id, variant.nodes(replace(context, stored=disk.stored)), disk)
+        self._node = LocalEndpoint(self, context.id, variant.nodes(replace(context, stored=disk.stored)), disk)
         self.residents = {context.id: self._node}
         self._node.code.on_start(self._node)
 
@@ -126,13 +126,13 @@ class Gateway:
             asked = Invocation(ACTIONS.get(action, action), freeze(body.get("key")), freeze(argument), self.context.id)
             client.code.on_invoke(asked, client)
 
-    def _free_client(self) -> Resident:
+    def _free_client(self) -> LocalEndpoint:
         for resident in self.residents.values():
             if resident is not self._node and resident.serving is None:
                 return resident
         address = f"{self.context.id}/{self.context.dice.below(1 << 48):x}"  # differs from the addresses of earlier incarnations
         code = self._variant.client(replace(self.context, id=address))
-        return self.residents.setdefault(address, Resident(self, address, code, NodeFile(None)))
+        return self.residents.setdefault(address, LocalEndpoint(self, address, code, NodeFile(None)))
 
     def work(self) -> int | None:
         """Handle all local messages and expired timers. Return the nanoseconds until the next timer, if any."""

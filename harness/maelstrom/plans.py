@@ -25,11 +25,11 @@ SYSTEM: Final = "maelstrom"
 NEMESES: Final = {"partition": "partition", "kill": "crash", "pause": "pause", "wipe": "wipe"}
 """The kind of fault for each `--nemesis` name."""
 
-NEAR: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
+LOCAL_LINK: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
 """A link with no configured latency. It still has a small delay, like a pipe; otherwise operations would never overlap."""
 
 
-class Terms(msgspec.Struct, frozen=True, omit_defaults=True):
+class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     """The `settings` of a Maelstrom plan: the broadcast topology, and the properties to check."""
 
     topology: str = "grid"
@@ -37,14 +37,14 @@ class Terms(msgspec.Struct, frozen=True, omit_defaults=True):
     consistency: str | None = None
 
 
-def terms_of(plan: Plan) -> Terms:
+def read_settings(plan: Plan) -> MaelstromSettings:
     """Return the plan's settings.
 
     Raises:
         UsageError: The settings are invalid.
     """
     try:
-        terms = msgspec.convert(plan.settings, Terms)
+        terms = msgspec.convert(plan.settings, MaelstromSettings)
     except msgspec.ValidationError as error:
         raise UsageError(f"invalid plan settings: {error}") from error
     if terms.topology not in TOPOLOGIES:
@@ -71,7 +71,7 @@ class Setup:
     recovery_ns: int = 10 * SECOND
     timeout_ns: int = 0
     keys: KeyLimits = field(default_factory=KeyLimits)
-    terms: Terms = field(default_factory=Terms)
+    terms: MaelstromSettings = field(default_factory=MaelstromSettings)
 
     def plan(self, seed: int) -> Plan:
         """Return the plan for `seed`: operations and faults until the time limit, then any recovery and final reads.
@@ -148,7 +148,7 @@ class Setup:
         far = [
             f"{one}>{other}" for one, other in permutations((*nodes, *SERVICES), 2) if one in nodes or other in nodes
         ]
-        return {"*": NEAR} | dict.fromkeys(far if mean_ns else (), Link(delay=delays[self.latency_shape]))
+        return {"*": LOCAL_LINK} | dict.fromkeys(far if mean_ns else (), Link(delay=delays[self.latency_shape]))
 
 
 def _planned(client: int, at_ns: int, asked: Invocation, nodes: Sequence[str]) -> PlannedOperation:

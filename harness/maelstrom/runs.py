@@ -18,15 +18,15 @@ from ...histories.history import History, HistoryBuilder
 from ...impl.node import Context
 from ..campaigns.store import Store, write_atomically
 from ..plan import Expectation, Plan, Program
-from ..programs.host import Programs
+from ..programs.host import ProgramHost
 from ..simulator.run import Run, run_plan
 from ..system import Budget, System, Variant
-from .plans import SYSTEM, terms_of
+from .plans import SYSTEM, read_settings
 from .services import SERVICES, Fields
-from .topologies import neighbours
+from .topologies import neighbors
 from .workloads import workload_named
 
-LAST_LINES: Final = 6
+LOG_TAIL_LINES: Final = 6
 
 
 @dataclass(frozen=True)
@@ -54,7 +54,7 @@ class ProgramRun:
         if not isinstance(self.verdict, Refuted) or self.anomaly not in {"node-exited", "not-started"}:
             return []
         log = self.logs[self.verdict.anomaly.facts[0].node]
-        return [line.decode(errors="replace") for line in log.splitlines() if line.strip()][-LAST_LINES:]
+        return [line.decode(errors="replace") for line in log.splitlines() if line.strip()][-LOG_TAIL_LINES:]
 
 
 def run_program(
@@ -70,14 +70,14 @@ def run_program(
         UncontrolledTime: The plan's time mode does not work for the program.
         UsageError: The plan is invalid.
     """
-    workload, terms = workload_named(plan.workload), terms_of(plan)
+    workload, terms = workload_named(plan.workload), read_settings(plan)
 
     def greetings(context: Context) -> list[Fields]:
         if plan.workload != "broadcast":
             return []
-        return [{"type": "topology", "topology": neighbours(terms.topology, context.peers)}]
+        return [{"type": "topology", "topology": neighbors(terms.topology, context.peers)}]
 
-    host = Programs(greetings, takes_offer=takes_offer)
+    host = ProgramHost(greetings, takes_offer=takes_offer)
     variant = Variant(
         nodes=host.node, client=workload.client, workloads={}, services=SERVICES, host=host, drops_late=True
     )
@@ -93,7 +93,7 @@ def run_program(
     return ProgramRun(run, verdict, host.logs, host.starts)
 
 
-def keep(checked: ProgramRun, store: Store, name: str, *, world: str) -> Path:
+def save_run(checked: ProgramRun, store: Store, name: str, *, world: str) -> Path:
     """Save the run with the node logs and an EDN history for Elle, and return its folder."""
     plan, program = checked.run.plan, checked.program
     home = os.path.relpath(program.home, store.root.resolve() / SYSTEM / name)

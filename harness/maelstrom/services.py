@@ -16,16 +16,16 @@ from ..system import NodeFactory
 
 Fields: TypeAlias = dict[str, Any]
 
-STATES_KEPT: Final = 32
+STALE_STATES_MAX: Final = 32
 """The number of recent states that a `seq-kv` read may observe."""
 
 
-def refusal(code: int, text: str) -> Fields:
+def error_body(code: int, text: str) -> Fields:
     """Return the body of an error reply."""
     return {"type": "error", "code": code, "text": text}
 
 
-class Answering(ABC):
+class Service(ABC):
     """The base class of services that reply to each request immediately."""
 
     knows: ClassVar[tuple[str, ...]] = ("read", "write", "cas")
@@ -45,7 +45,7 @@ class Answering(ABC):
         if request.get("type") in self.knows:
             reply = self.handle(sender, identity(freeze(request.get("key"))), request)
         else:
-            reply = refusal(Error.NOT_SUPPORTED, f"this service knows {', '.join(self.knows)}")
+            reply = error_body(Error.NOT_SUPPORTED, f"this service knows {', '.join(self.knows)}")
         out.send(sender, body_of({**reply, "in_reply_to": request.get("msg_id")}))
 
     @abstractmethod
@@ -53,24 +53,24 @@ class Answering(ABC):
         """Return the reply to a supported request."""
 
 
-def _applied(request: Fields, held: Any) -> tuple[Fields, Any]:
+def _apply(request: Fields, held: Any) -> tuple[Fields, Any]:
     """Apply a request to the value `held` (or MISSING). Return the reply, and the value to write (or MISSING)."""
     action = request["type"]
     if action == "write":
         return {"type": "write_ok"}, freeze(request.get("value"))
     if held is MISSING and not (action == "cas" and request.get("create_if_not_exists")):
-        return refusal(Error.KEY_DOES_NOT_EXIST, "key does not exist"), MISSING
+        return error_body(Error.KEY_DOES_NOT_EXIST, "key does not exist"), MISSING
     if action == "read":
         return {"type": "read_ok", "value": held}, MISSING
     if held is not MISSING and not same(held, freeze(request.get("from"))):
-        return refusal(Error.PRECONDITION_FAILED, f"the key holds {to_json(held)}"), MISSING
+        return error_body(Error.PRECONDITION_FAILED, f"the key holds {to_json(held)}"), MISSING
     return {"type": "cas_ok"}, freeze(request.get("to"))
 
 
-class SeqKv(Answering):
+class SeqKv(Service):
     """A sequentially consistent store. A read may see an old state, but none older than its sender has already seen."""
 
-    states_max: ClassVar[int] = STATES_KEPT
+    states_max: ClassVar[int] = STALE_STATES_MAX
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -83,9 +83,9 @@ class SeqKv(Answering):
         versions = self._versions.setdefault(key, [(0, MISSING)])
         oldest = max(self._seen.get(sender, 0), self._newest - self.states_max + 1)
         state = oldest + self.rng.below(self._newest - oldest + 1)
-        reply, written = _applied(request, versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1])
+        reply, written = _apply(request, versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1])
         if written is not MISSING:
-            reply, written = _applied(request, versions[-1][1])
+            reply, written = _apply(request, versions[-1][1])
             state = self._newest = self._newest + 1
             if written is not MISSING:
                 versions.append((state, written))
@@ -100,7 +100,7 @@ class LinKv(SeqKv):
     states_max = 1
 
 
-class LwwKv(Answering):
+class LwwKv(Service):
     """A last-write-wins store with two replicas. A random one replies, and they occasionally synchronize."""
 
     def __init__(self, context: Context) -> None:
@@ -112,14 +112,14 @@ class LwwKv(Answering):
         replicas = self._replicas.setdefault(key, [(0, MISSING)] * 2)
         source, target, serving = (self.rng.below(2) for _ in range(3))
         replicas[target] = max(replicas[target], replicas[source], key=itemgetter(0))
-        reply, written = _applied(request, replicas[serving][1])
+        reply, written = _apply(request, replicas[serving][1])
         if written is not MISSING:
             self._writes += 1
             replicas[serving] = self._writes, written
         return reply
 
 
-class LinTso(Answering):
+class LinTso(Service):
     """A timestamp oracle that counts from 0."""
 
     knows = ("ts",)

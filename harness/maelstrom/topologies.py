@@ -28,7 +28,7 @@ TOPOLOGIES: Final[Mapping[str, Adjacent]] = {
 }
 
 
-def neighbours(topology: str, nodes: Sequence[str]) -> dict[str, list[str]]:
+def neighbors(topology: str, nodes: Sequence[str]) -> dict[str, list[str]]:
     """Return the neighbors of each node."""
     adjacent, size = TOPOLOGIES[topology], len(nodes)
     return {

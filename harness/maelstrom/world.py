@@ -13,13 +13,13 @@ from ...histories.history import HistoryBuilder
 from ..campaigns.store import Store
 from ..faults import FAULTS, disks
 from ..plan import Plan, read_plan
-from ..programs.governor import Ungoverned, time_mode_name
+from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..world import ReplayOptions, World
-from .runs import ProgramRun, keep, run_program
+from .runs import ProgramRun, run_program, save_run
 
 
 @dataclass(frozen=True)
-class Trial:
+class MaelstromResult:
     """The result of testing a Maelstrom program.
 
     Attributes:
@@ -64,10 +64,10 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
 
     @classmethod
     def save(cls, checked: ProgramRun, store: Path, name: str, /) -> Path:
-        return keep(checked, Store(store), name, world=cls.name)
+        return save_run(checked, Store(store), name, world=cls.name)
 
     @classmethod
-    def replay(cls, path: Path, options: ReplayOptions, /) -> Trial:
+    def replay(cls, path: Path, options: ReplayOptions, /) -> MaelstromResult:
         """Run the plan again and save the new run."""
         plan = read_plan(path)
         if plan.program is None:
@@ -75,8 +75,10 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
         program = replace(plan.program, home=str((path.parent / plan.program.home).resolve()))
         try:
             checked = cls(trace="notes" if program.time == "real" else "full").run(replace(plan, program=program))
-        except Ungoverned as error:
+        except UncontrolledTime as error:
             mode = time_mode_name(program.time)
             raise UsageError(f"{path}: time mode {mode!r} does not work for this program: {error}") from error
         repeats = checked.run.digest == plan.expect.digest if plan.expect.digest else None
-        return Trial(checked, cls.save(checked, options.store, f"replay-{checked.run.digest[:12]}"), repeats=repeats)
+        return MaelstromResult(
+            checked, cls.save(checked, options.store, f"replay-{checked.run.digest[:12]}"), repeats=repeats
+        )

@@ -20,7 +20,7 @@ from .protocol import Misbehaviour
 
 CHUNK: Final = 1 << 16
 ADDR_NO_RANDOMIZE: Final = 0x0040000
-LAST_WORDS_S: Final = 5.0
+EXIT_TIMEOUT_S: Final = 5.0
 """The time that a process may take to exit after closing its output."""
 
 
@@ -140,7 +140,7 @@ class Child:
     def _ending(self) -> str:
         assert self._process is not None
         try:
-            status = self._process.wait(LAST_WORDS_S)
+            status = self._process.wait(EXIT_TIMEOUT_S)
         except subprocess.TimeoutExpired:
             return "closed its standard output"
         return f"exited with status {status}" if status >= 0 else f"was ended by signal {-status}"

@@ -16,7 +16,7 @@ GO_MARK: Final = b"\xff Go buildinf:"
 """The marker in every Go executable. Go's runtime makes system calls without the C library, so preloading has no effect."""
 
 
-def resolved(program: Program) -> list[str]:
+def resolve_command(program: Program) -> list[str]:
     """Return the command with absolute paths for files in the program's home, so that it can run in another folder.
 
     Raises:
@@ -37,11 +37,11 @@ def _located(word: str, home: Path) -> str:
     return str(home / word) if is_path else word
 
 
-def ways(program: Program) -> list[Timing]:
+def time_modes(program: Program) -> list[Timing]:
     """Return the time modes to try, best first. Support for cooperative time is detected in any of them."""
     if sys.platform != "linux":
         return ["real"]
-    return ["kernel", "real"] if _is_go(Path(resolved(program)[0])) else ["preload", "kernel", "real"]
+    return ["kernel", "real"] if _is_go(Path(resolve_command(program)[0])) else ["preload", "kernel", "real"]
 
 
 def _is_go(path: Path) -> bool:

@@ -18,17 +18,21 @@ from ...impl.node import Context
 from ..faults import clocks
 from ..plan import Plan, Program
 from .child import Launch
-from .command import resolved
-from .governor import Governor, Saying
+from .command import resolve_command
+from .kernel_time import KernelTime
 from .node import ProgramNode
-from .observed import KernelObserved
-from .preloaded import Preloaded
-from .real_time import Pace, Paced
+from .preload_time import PreloadTime
+from .real_time import Pace, RealTime
+from .time_control import CooperativeTime, TimeController
 
-VIRTUAL: Final[Mapping[str, type[Governor]]] = {"says": Saying, "preload": Preloaded, "kernel": KernelObserved}
+VIRTUAL: Final[Mapping[str, type[TimeController]]] = {
+    "says": CooperativeTime,
+    "preload": PreloadTime,
+    "kernel": KernelTime,
+}
 
 
-class Programs:
+class ProgramHost:
     """Hosts the program of a plan, one run at a time (see `system.Host`).
 
     Args:
@@ -47,7 +51,7 @@ class Programs:
         self.starts = 0
         self.logs: dict[str, bytes] = {}
         self._greetings = greetings
-        self._governors: dict[str, Governor] = {}
+        self._governors: dict[str, TimeController] = {}
         self._files: dict[str, IO[bytes]] = {}
 
     @contextmanager
@@ -58,7 +62,7 @@ class Programs:
             UsageError: The program does not exist, or the plan has clock faults that its time mode does not support.
         """
         self._program = _program_of(plan)
-        self._command, self._pace = resolved(self._program), Pace(now)
+        self._command, self._pace = resolve_command(self._program), Pace(now)
         with ExitStack() as stack:
             self._root = Path(stack.enter_context(TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True)))
             if self._program.time != "real":
@@ -76,7 +80,7 @@ class Programs:
         folder.mkdir(exist_ok=True)
         takes_offer = self._takes_offer and program.time != "says"
         controller = self._governors[context.id] = (
-            Paced(context.clock, program.patience_s, self._pace, takes_offer=takes_offer)
+            RealTime(context.clock, program.patience_s, self._pace, takes_offer=takes_offer)
             if program.time == "real"
             else VIRTUAL[program.time](context.clock, program.patience_s, takes_offer=takes_offer)
         )
@@ -108,7 +112,7 @@ def _program_of(plan: Plan) -> Program:
     if plan.program is None:
         raise UsageError("the plan names no program")
     kinds = {fault.fault for fault in plan.faults}
-    has_clock = VIRTUAL.get(plan.program.time, Paced).has_clock
+    has_clock = VIRTUAL.get(plan.program.time, RealTime).has_clock
     if not has_clock and (plan.clocks or kinds & {kind.name for kind in clocks.KINDS}):
         raise UsageError(
             f"cannot inject clock faults: in time mode {plan.program.time!r} the program reads the real clock"

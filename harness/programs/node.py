@@ -9,8 +9,8 @@ from typing import Any, Final
 
 from ...impl.node import SECOND, Context, Message, NodeId, Outbox
 from .child import Launch
-from .governor import Governor
 from .protocol import Body, Misbehaviour, body_of, quoted
+from .time_control import TimeController
 
 GREETER: Final = "c00"
 """The address that sends `init`. No real client has it."""
@@ -23,7 +23,7 @@ class ProgramNode:
     """One incarnation of a program. Client requests are held until it has replied to `init` and any other greeting."""
 
     def __init__(
-        self, context: Context, governor: Governor, launch: Launch, greetings: Iterable[Mapping[str, Any]]
+        self, context: Context, governor: TimeController, launch: Launch, greetings: Iterable[Mapping[str, Any]]
     ) -> None:
         self._id, self._governor, self._launch = context.id, governor, launch
         self._greetings = deque([{"type": "init", "node_id": context.id, "node_ids": context.peers}, *greetings])

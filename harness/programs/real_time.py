@@ -7,9 +7,9 @@ from collections.abc import Callable
 from typing import Final
 
 from ...impl.node import MS, SECOND, Clock
-from .governor import GLANCE_S, Governor
+from .time_control import POLL_INTERVAL_S, TimeController
 
-LOOK_NS: Final = MS
+POLL_INTERVAL_NS: Final = MS
 """The interval at which each program's output is polled."""
 
 LAG_MAX_NS: Final = 10 * MS
@@ -31,7 +31,7 @@ class Pace:
             self._origin_ns += max(0, -early_ns - LAG_MAX_NS)
 
 
-class Paced(Governor):
+class RealTime(TimeController):
     """Polls a program in real time. The run waits for its first output, because starting may be slow."""
 
     def __init__(self, clock: Clock, patience_s: float, pace: Pace, *, takes_offer: bool) -> None:
@@ -43,6 +43,6 @@ class Paced(Governor):
         self.child.write(line)
         if self._is_starting:
             self._is_starting = False
-            any(self.child.wait(GLANCE_S) for _ in self._patiently())
+            any(self.child.wait(POLL_INTERVAL_S) for _ in self._patiently())
         self._read()
-        return LOOK_NS - self._clock.monotonic_ns() % LOOK_NS
+        return POLL_INTERVAL_NS - self._clock.monotonic_ns() % POLL_INTERVAL_NS

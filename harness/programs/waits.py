@@ -43,7 +43,7 @@ class Wait(NamedTuple):
     children: tuple[int, ...] = ()
 
 
-def can_ask(pid: int) -> bool:
+def can_inspect(pid: int) -> bool:
     """Return whether the kernel exposes this process's system calls."""
     try:
         _read(f"/proc/{pid}/task/{pid}/children")

@@ -15,7 +15,7 @@ from ...histories.event import MISSING
 from ...histories.recorder import Recorder
 from ...specs.model import Call, Model, acknowledgements
 from ..plan import PlannedOperation
-from ..threads.client import answer
+from ..threads.client import format_result
 from .node import Server
 
 
@@ -106,7 +106,7 @@ class LiveClient:
             raise UsageError(f"the client's {planned.action}: {error}") from error
         except Exception:  # noqa: BLE001  # noqa: BLE001  # the recorder has recorded the error
             return False
-        self.answers.append(answer(result))
+        self.answers.append(format_result(result))
         return True
 
     def _call(self, call: Call, server: Server) -> Any:

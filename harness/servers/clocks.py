@@ -15,7 +15,7 @@ from ..campaigns.store import write_atomically
 
 IN_ACCESS: Final = 1
 
-TIDY_UP: Final = ("rm", "-f", "/dev/shm/faketime_shm_{pid}", "/dev/shm/sem.faketime_sem_{pid}")  # noqa: S108
+CLEANUP_COMMAND: Final = ("rm", "-f", "/dev/shm/faketime_shm_{pid}", "/dev/shm/sem.faketime_sem_{pid}")  # noqa: S108
 """Removes the files that a killed libfaketime leaves behind, which would block the next process with the same PID."""
 
 

@@ -21,11 +21,11 @@ from ..modules import model_of
 from ..plan import Fault, Phases, Plan, read_plan
 from ..threads.subject import Subject
 from .clients import in_background
-from .drawing import NAMED, draw_faults, draw_operations, fault_names
-from .faults import ACTIONS, ServerWorld
+from .faults import ACTIONS, FaultTargets
+from .generation import NAMED, draw_faults, draw_operations, fault_names
 from .node import Server
-from .plans import SYSTEM, LiveSettings, converted, nanoseconds
-from .processes import last_words
+from .plans import SYSTEM, LiveSettings, convert, nanoseconds
+from .processes import describe_log_tail
 from .runner import ServerPlan, ServerRunner
 
 __all__ = ["REFUSED", "ServerCluster"]
@@ -43,7 +43,7 @@ class ServerCluster:
     """
 
     def __init__(
-        self, world: ServerWorld, folder: Path, ready: Callable[[Server], object] | None, startup_s: float
+        self, world: FaultTargets, folder: Path, ready: Callable[[Server], object] | None, startup_s: float
     ) -> None:
         self.servers = tuple(node.server for node in world.nodes.values())
         self.folder = folder
@@ -74,7 +74,7 @@ class ServerCluster:
                 if time.monotonic() > deadline:
                     raise UsageError(
                         f"{server.name} is not up after {self._startup_s:g} s (raise `startup` to wait longer): {problem}; "
-                        f"{last_words(server.log)}"
+                        f"{describe_log_tail(server.log)}"
                     )
                 time.sleep(0.05)
 
@@ -229,5 +229,5 @@ def _named(name: str) -> Fault:
 
 def _as_kind(fault: Fault) -> Fault:
     """Translate a fault name to its form in a plan: `kill` is a crash, and `hold` is a partition mode."""
-    fault = converted(fault, Fault, "a fault")
+    fault = convert(fault, Fault, "a fault")
     return replace(fault, **msgspec.to_builtins(_named(fault.fault)))

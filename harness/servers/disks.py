@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from ...histories.errors import UsageError
-from .processes import ProcessTree, Supervised, last_words
+from .processes import ProcessSpec, ProcessTree, describe_log_tail
 
 SETTINGS: Final = """\
 faults = {{fifo_path = {orders}, fifo_path_completed = {answers}}}
@@ -56,18 +56,18 @@ def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -
     def discard_unsynced() -> None:
         commands.write(b"lazyfs::clear-cache\n")
         if not select.select([replies], [], [], timeout_s)[0]:
-            raise UsageError(f"lazyfs did not respond within {timeout_s:g} s; {last_words(log)}")
+            raise UsageError(f"lazyfs did not respond within {timeout_s:g} s; {describe_log_tail(log)}")
         replies.readline()
 
     with pipes["orders"].open("r+b", buffering=0) as commands, pipes["answers"].open("r+b", buffering=0) as replies:
         lazyfs = ProcessTree(
-            Supervised(command, folder, grace_s=0, afterwards=["fusermount3", "-uzq", str(mount)]), log
+            ProcessSpec(command, folder, grace_s=0, afterwards=["fusermount3", "-uzq", str(mount)]), log
         )
         try:
             deadline = time.monotonic() + timeout_s
             while not mount.is_mount():
                 if lazyfs.status is not None or time.monotonic() > deadline:
-                    raise UsageError(f"lazyfs cannot be mounted at {mount}; {last_words(log)}")
+                    raise UsageError(f"lazyfs cannot be mounted at {mount}; {describe_log_tail(log)}")
                 time.sleep(0.02)
             yield discard_unsynced
         finally:

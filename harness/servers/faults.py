@@ -26,14 +26,14 @@ from .disks import why_no_lazyfs
 from .loss import LossyNetwork, why_no_loss
 from .network import ServerNetwork
 from .node import LiveNode, stop_all
-from .proxy import Links, Obstacle
+from .proxy import LinkFault, Links
 
-Ending: TypeAlias = Callable[[], bool]
+EndFault: TypeAlias = Callable[[], bool]
 """Ends a fault, and returns whether it had an effect on a node, on traffic or on a clock reading."""
 
 
 @dataclass(frozen=True)
-class ServerWorld:
+class FaultTargets:
     """The parts of a cluster that faults are injected into.
 
     Attributes:
@@ -77,7 +77,7 @@ class ServerWorld:
         rest = tuple(name for name in self.nodes if sides and not any(name in side for side in sides))
         return replace(fault, nodes=nodes or tuple(self.nodes), sides=tuple(filter(None, (*sides, rest))))
 
-    def begin(self, fault: Fault) -> Ending:
+    def begin(self, fault: Fault) -> EndFault:
         """Inject a fault whose targets are resolved."""
         action, needs = ACTIONS[fault.fault]
         if needs in {_needs_links, _needs_nftables}:
@@ -88,7 +88,7 @@ class ServerWorld:
 # --- nodes, their disks and their clocks
 
 
-def _pause(targets: ServerWorld, fault: Fault) -> Ending:
+def _pause(targets: FaultTargets, fault: Fault) -> EndFault:
     nodes = [targets.nodes[name] for name in fault.nodes]
     fired = any(node.is_running() for node in nodes)
     for node in nodes:
@@ -102,7 +102,7 @@ def _pause(targets: ServerWorld, fault: Fault) -> Ending:
     return end
 
 
-def _stop(targets: ServerWorld, fault: Fault) -> Ending:
+def _stop(targets: FaultTargets, fault: Fault) -> EndFault:
     nodes = [targets.nodes[name] for name in fault.nodes]
     fired = any(node.is_running() for node in nodes)
     stop_all(nodes, kill=fault.fault != "restart")
@@ -118,7 +118,7 @@ def _stop(targets: ServerWorld, fault: Fault) -> Ending:
     return end
 
 
-def _jump(targets: ServerWorld, fault: Fault) -> Ending:
+def _jump(targets: FaultTargets, fault: Fault) -> EndFault:
     clocks = [clock for name in fault.nodes if (clock := targets.nodes[name].clock)]
     for clock in clocks:
         clock.jump(fault.amount_ns)
@@ -136,7 +136,7 @@ def _jump(targets: ServerWorld, fault: Fault) -> Ending:
 # --- links
 
 
-def _links_of(targets: ServerWorld, fault: Fault) -> Links:
+def _links_of(targets: FaultTargets, fault: Fault) -> Links:
     """Return the links to and from the fault's nodes."""
     return frozenset((one, other) for one, other in permutations(targets.nodes, 2) if {one, other} & set(fault.nodes))
 
@@ -145,15 +145,15 @@ async def _late(sent: float, amount_ns: int) -> None:
     await asyncio.sleep(sent + amount_ns / SECOND - time.monotonic())
 
 
-def _partition(targets: ServerWorld, fault: Fault) -> Ending:
+def _partition(targets: FaultTargets, fault: Fault) -> EndFault:
     cut = PartitionRule(fault, targets.nodes)
     links = frozenset((one, other) for one, other in permutations(targets.nodes, 2) if cut.hits(one, other))
     if fault.mode == "slow":
-        return targets.network.proxy.obstruct(Obstacle(links, lambda _, sent: _late(sent, fault.amount_ns)))
-    return targets.network.proxy.obstruct(Obstacle(links, drops=fault.mode == "drop"))
+        return targets.network.proxy.obstruct(LinkFault(links, lambda _, sent: _late(sent, fault.amount_ns)))
+    return targets.network.proxy.obstruct(LinkFault(links, drops=fault.mode == "drop"))
 
 
-def _delay(targets: ServerWorld, fault: Fault) -> Ending:
+def _delay(targets: FaultTargets, fault: Fault) -> EndFault:
     rng, fired = SeededRng(stream(fault.at_ns or 0, "delay")), False
 
     async def detain(_: bytes, sent: float) -> None:
@@ -162,18 +162,18 @@ def _delay(targets: ServerWorld, fault: Fault) -> Ending:
             fired = True
             await _late(sent, rng.between(1, fault.amount_ns))
 
-    undo = targets.network.proxy.obstruct(Obstacle(_links_of(targets, fault), detain))
+    undo = targets.network.proxy.obstruct(LinkFault(_links_of(targets, fault), detain))
     return lambda: undo() and fired
 
 
-def _reset(targets: ServerWorld, fault: Fault) -> Ending:
-    return targets.network.proxy.obstruct(Obstacle(_links_of(targets, fault), resets=True))
+def _reset(targets: FaultTargets, fault: Fault) -> EndFault:
+    return targets.network.proxy.obstruct(LinkFault(_links_of(targets, fault), resets=True))
 
 
-def _loss(targets: ServerWorld, fault: Fault) -> Ending:
+def _loss(targets: FaultTargets, fault: Fault) -> EndFault:
     lossy = LossyNetwork(fault.rate)
     undo = targets.network.proxy.obstruct(
-        Obstacle(_links_of(targets, fault), lambda piece, _: lossy.carry(piece or b"."))
+        LinkFault(_links_of(targets, fault), lambda piece, _: lossy.carry(piece or b"."))
     )
 
     def end() -> bool:
@@ -186,31 +186,31 @@ def _loss(targets: ServerWorld, fault: Fault) -> Ending:
 # --- requirements
 
 
-def _needs_nothing(_: ServerWorld) -> str:
+def _needs_nothing(_: FaultTargets) -> str:
     return ""
 
 
-def _needs_links(targets: ServerWorld) -> str:
+def _needs_links(targets: FaultTargets) -> str:
     return "" if targets.network.has_links else "no node connects to another through {peers} or {address}"
 
 
-def _needs_nftables(targets: ServerWorld) -> str:
+def _needs_nftables(targets: FaultTargets) -> str:
     return _needs_links(targets) or why_no_loss()
 
 
-def _needs_clocks(targets: ServerWorld) -> str:
+def _needs_clocks(targets: FaultTargets) -> str:
     if all(node.clock for node in targets.nodes.values()):
         return ""
     return "the cluster was started without clocks=True" if libfaketime() else "libfaketime is not installed"
 
 
-def _needs_disks(targets: ServerWorld) -> str:
+def _needs_disks(targets: FaultTargets) -> str:
     if all(node.lose_unsynced for node in targets.nodes.values()):
         return ""
     return why_no_lazyfs() or "the cluster was started without disks=True"
 
 
-ACTIONS: Final[Mapping[str, tuple[Callable[[ServerWorld, Fault], Ending], Callable[[ServerWorld], str]]]] = {
+ACTIONS: Final[Mapping[str, tuple[Callable[[FaultTargets, Fault], EndFault], Callable[[FaultTargets], str]]]] = {
     "pause": (_pause, _needs_nothing),
     "crash": (_stop, _needs_nothing),
     "restart": (_stop, _needs_nothing),

@@ -17,7 +17,7 @@ from typing import Final
 
 from ...histories.errors import UsageError
 
-PATIENCE_S: Final = 30.0
+TIMEOUT_S: Final = 30.0
 
 
 class LossyNetwork:
@@ -34,7 +34,7 @@ class LossyNetwork:
         self._ends: list[socket.socket] = []
         self._idle: list[list[socket.socket]] = []
         self._control, theirs = socket.socketpair()
-        self._control.settimeout(PATIENCE_S)
+        self._control.settimeout(TIMEOUT_S)
         with theirs:
             self._process = subprocess.Popen(  # noqa: S603  # our own program
                 [sys.executable, "-IS", Path(__file__).with_name("namespace.py"), nft, str(rate)],
@@ -76,7 +76,7 @@ class LossyNetwork:
         """Stop the helper process and return the first line of its standard error."""
         for end in (self._control, *self._ends):
             end.close()
-        return self._process.communicate(timeout=PATIENCE_S)[1].decode(errors="replace").partition("\n")[0]
+        return self._process.communicate(timeout=TIMEOUT_S)[1].decode(errors="replace").partition("\n")[0]
 
 
 def why_no_loss() -> str:

@@ -7,8 +7,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from .clocks import TIDY_UP, FakeClock
-from .processes import ProcessTree, Supervised, last_words
+from .clocks import CLEANUP_COMMAND, FakeClock
+from .processes import ProcessSpec, ProcessTree, describe_log_tail
 
 __all__ = ["Server"]
 
@@ -59,7 +59,7 @@ class LiveNode:
         """Return whether the server has processes, and record an unexpected exit."""
         if self._tree is not None and not self._stops and (status := self._tree.status) is not None:
             self.deaths.append(
-                f"{self.server.name} exited unexpectedly with status {status}; {last_words(self.server.log)}"
+                f"{self.server.name} exited unexpectedly with status {status}; {describe_log_tail(self.server.log)}"
             )
             self._tree.end()
             self._tree = None
@@ -69,9 +69,9 @@ class LiveNode:
         """Start the server, unless it is running or a fault keeps it down."""
         if self._stops or self.is_running():
             return
-        what = Supervised(self.command, self.server.folder, self.grace_s, user=self.user)
+        what = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user)
         if self.clock:
-            what = replace(what, environment=self.clock.environment, afterwards=TIDY_UP)
+            what = replace(what, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
         self._tree = ProcessTree(what, self.server.log)
         if self._pauses:
             self.signal(signal.SIGSTOP)

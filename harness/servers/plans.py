@@ -9,7 +9,7 @@ import msgspec
 from ...histories.errors import UsageError
 from ...impl.node import SECOND
 from ..plan import Plan
-from .faults import ServerWorld
+from .faults import FaultTargets
 
 T = TypeVar("T")
 
@@ -34,10 +34,10 @@ def settings_of(plan: Plan) -> LiveSettings:
     """Return the plan's settings, or raise `UsageError` if it is not a plan for real servers."""
     if plan.system != SYSTEM:
         raise UsageError(f"the plan is for {plan.system!r} in the simulator; run it with `upheld replay`")
-    return converted(plan.settings, LiveSettings, "invalid plan settings")
+    return convert(plan.settings, LiveSettings, "invalid plan settings")
 
 
-def converted(value: Any, kind: type[T], what: str) -> T:
+def convert(value: Any, kind: type[T], what: str) -> T:
     """Convert `value` to `kind`, or raise a `UsageError` that starts with `what`."""
     try:
         return msgspec.convert(msgspec.to_builtins(value), kind)
@@ -52,7 +52,7 @@ def nanoseconds(name: str, seconds: float, *, least_ns: int = 1) -> int:
     return round(seconds * SECOND)
 
 
-def check_live_plan(plan: Plan, targets: ServerWorld) -> None:
+def check_live_plan(plan: Plan, targets: FaultTargets) -> None:
     """Raise `UsageError` if the plan is invalid for these servers."""
     if not plan.operations:
         raise UsageError("the plan has no operations")

@@ -16,12 +16,12 @@ import psutil
 
 from ...histories.errors import UsageError
 
-KILLED_S: Final = 30.0
+KILL_TIMEOUT_S: Final = 30.0
 """The time to wait after SIGKILL. A process that outlasts it is stuck in the kernel."""
 
 
 @dataclass(frozen=True)
-class Supervised:
+class ProcessSpec:
     """The command that a supervisor runs.
 
     Attributes:
@@ -48,7 +48,7 @@ class ProcessTree:
         UsageError: The command cannot be started.
     """
 
-    def __init__(self, spec: Supervised, log: Path) -> None:
+    def __init__(self, spec: ProcessSpec, log: Path) -> None:
         self._name, self._grace_s = spec.command[0], spec.grace_s
         request = {**asdict(spec), "folder": str(spec.folder), "parent": os.getpid()}
         with log.open("ab") as output:
@@ -109,13 +109,13 @@ class ProcessTree:
             UsageError: A process does not exit.
         """
         try:
-            self._supervisor.wait(self._grace_s + KILLED_S)
+            self._supervisor.wait(self._grace_s + KILL_TIMEOUT_S)
         except subprocess.TimeoutExpired:
             left = ", ".join(str(process.pid) for process in self.processes())
             raise UsageError(f"{self._name} did not exit even after SIGKILL; inspect the processes {left}") from None
 
 
-def last_words(log: Path) -> str:
+def describe_log_tail(log: Path) -> str:
     """Return a phrase with the log's path and last line, for use in an error message."""
     with log.open("rb") as file:
         file.seek(max(0, log.stat().st_size - 4096))

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from typing import Any, Final, TypeAlias
 
 HOST: Final = "127.0.0.1"
-PIECE: Final = 16_384
-PIECES_MAX: Final = 256
+CHUNK_BYTES: Final = 16_384
+CHUNKS_MAX: Final = 256
 """The maximum number of chunks buffered in one direction. After that the sender blocks."""
 
 Links: TypeAlias = frozenset[tuple[str, str]]
@@ -25,7 +25,7 @@ Callers: TypeAlias = Callable[[int, int], Collection[str]]
 
 
 @dataclass(eq=False)
-class Obstacle:
+class LinkFault:
     """The effect of a fault on links.
 
     Attributes:
@@ -50,7 +50,7 @@ class LinkProxy:
     """All links of a cluster, served by one thread."""
 
     def __init__(self) -> None:
-        self._obstacles: list[Obstacle] = []
+        self._obstacles: list[LinkFault] = []
         self._connections: dict[asyncio.Task[None], Links] = {}
         self._listeners: list[socket.socket] = []
         self._loop = asyncio.SelectorEventLoop()
@@ -76,7 +76,7 @@ class LinkProxy:
         self._loop.call_soon_threadsafe(self._loop.add_reader, listener, accept)
         return own
 
-    def obstruct(self, fault: Obstacle) -> Callable[[], bool]:
+    def obstruct(self, fault: LinkFault) -> Callable[[], bool]:
         """Activate a link fault. Return a function that deactivates it and reports whether it affected any traffic."""
 
         async def begin() -> None:
@@ -126,7 +126,7 @@ class LinkProxy:
                 await self._loop.sock_connect(far, (HOST, port))
                 async with asyncio.TaskGroup() as tasks:
                     for source, sink, links in ((near, far, forth), (far, near, back)):
-                        chunks: asyncio.Queue[tuple[bytes | None, float]] = asyncio.Queue(PIECES_MAX)
+                        chunks: asyncio.Queue[tuple[bytes | None, float]] = asyncio.Queue(CHUNKS_MAX)
                         reading = tasks.create_task(self._read(source, chunks))
                         tasks.create_task(self._write(chunks, sink, links)).add_done_callback(reading.cancel)
                 for end in (near, far):
@@ -138,7 +138,7 @@ class LinkProxy:
         """Queue the chunks from `source`. End of stream is b"" and a reset is None; neither crosses a partition."""
         while True:
             try:
-                chunk = await self._loop.sock_recv(source, PIECE)
+                chunk = await self._loop.sock_recv(source, CHUNK_BYTES)
             except OSError:
                 chunk = None
             await chunks.put((chunk, time.monotonic()))
@@ -163,7 +163,7 @@ class LinkProxy:
 
     async def _pass(self, links: Links, chunk: bytes, sent: float) -> None:
         """Wait for each link fault in turn, including those activated in the meantime."""
-        passed: list[Obstacle] = []
+        passed: list[LinkFault] = []
         while fault := next((each for each in self._obstacles if each.links & links and each not in passed), None):
             passed.append(fault)
             fault.met = True

@@ -17,19 +17,19 @@ from ...histories.recorder import record
 from ...impl.node import MS, SECOND
 from ...specs.model import Model
 from ..plan import Fault, Plan, PlannedOperation
-from ..simulator.nemesis import whom
+from ..simulator.nemesis import fault_targets
 from .clients import LiveClient, in_background
-from .faults import Ending, ServerWorld
+from .faults import EndFault, FaultTargets
 
-LATE_NS: Final = 250 * MS
+OVERDUE_MAX_NS: Final = 250 * MS
 """An operation that is overdue by more than this is skipped, so that a timeout is not followed by a burst."""
 
-AGAIN_NS: Final = 100 * MS
+RETRY_DELAY_NS: Final = 100 * MS
 """The delay before a failed final read is retried."""
 
 
 @dataclass
-class DoneFault:
+class InjectedFault:
     """A fault as it was injected: its targets, its start and end times, and whether it had an effect."""
 
     fault: Fault
@@ -49,14 +49,14 @@ class LiveRun:
     """
 
     def __init__(
-        self, targets: ServerWorld, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
+        self, targets: FaultTargets, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
     ) -> None:
-        self.faults: list[DoneFault] = []
+        self.faults: list[InjectedFault] = []
         self.answers: list[str] = []
         self.read: list[PlannedOperation] = []
         self.unread: list[PlannedOperation] = []
         self.world, self.plan, self.path = targets, plan, path
-        self._in_force: dict[int, Ending] = {}
+        self._in_force: dict[int, EndFault] = {}
         self._stopped = threading.Event()
         self._agenda = sched.scheduler(self._now_ns, self._sleep)
         self._origin_ns = time.monotonic_ns()
@@ -129,8 +129,8 @@ class LiveRun:
 
     def _begin(self, planned: Fault) -> None:
         fault, number, heal_ns = self.world.resolved(planned), len(self.faults), self.plan.phases.heal_ns
-        self.faults.append(DoneFault(fault, self._now_ns()))
-        self._recorder.event("nemesis", Kind.INFO, fault.fault, value=whom(fault))
+        self.faults.append(InjectedFault(fault, self._now_ns()))
+        self._recorder.event("nemesis", Kind.INFO, fault.fault, value=fault_targets(fault))
         self._in_force[number] = self.world.begin(fault)
         lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
         self._agenda.enterabs(min(heal_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end, (number,))
@@ -140,7 +140,7 @@ class LiveRun:
         done.fired = self._in_force.pop(number)()
         done.end_ns = self._now_ns()
         if done.fault.fault != "clock-step":
-            self._recorder.event("nemesis", Kind.INFO, f"undo-{done.fault.fault}", value=whom(done.fault))
+            self._recorder.event("nemesis", Kind.INFO, f"undo-{done.fault.fault}", value=fault_targets(done.fault))
 
     # --- clients
 
@@ -149,7 +149,7 @@ class LiveRun:
             early_ns = planned.at_ns - self._now_ns()
             if self._stopped.wait(max(0, early_ns) / SECOND):
                 return
-            if early_ns > -LATE_NS or planned is operations[0]:
+            if early_ns > -OVERDUE_MAX_NS or planned is operations[0]:
                 client.perform(planned, self.world.nodes[planned.node].server)
 
     def _read_finally(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
@@ -157,7 +157,7 @@ class LiveRun:
         deadline_ns = self._now_ns() + self.plan.phases.end_ns - self.plan.phases.final_ns
         for number, planned in enumerate(reads):
             while not client.perform(planned, self.world.nodes[planned.node].server):
-                if self._now_ns() > deadline_ns or self._stopped.wait(AGAIN_NS / SECOND):
+                if self._now_ns() > deadline_ns or self._stopped.wait(RETRY_DELAY_NS / SECOND):
                     self.unread.extend(reads[number:])
                     return
             self.read.append(planned)

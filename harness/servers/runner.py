@@ -17,10 +17,10 @@ from ..modules import model_of
 from ..plan import Plan, write_plan
 from ..world import PlanRunner
 from .clients import takes_server
-from .faults import ACTIONS, ServerWorld
+from .faults import ACTIONS, FaultTargets
 from .plans import check_live_plan, settings_of
 from .run import LiveRun
-from .verdicts import judged
+from .verdicts import check_run
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
     name = "servers"
     faults = frozenset(ACTIONS)
 
-    targets: ServerWorld
+    targets: FaultTargets
     folder: Path
     has_finding: bool = False
 
@@ -73,6 +73,6 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         header = Header(model=settings.model if settings.model in MODELS else None, seed=plan.seed)
         run = LiveRun(self.targets, plan, path, header, request.definite)
         run.perform(request.ask, model, left_out)
-        verdict = judged(run, question, model, left_out)
+        verdict = check_run(run, question, model, left_out)
         self.has_finding = not isinstance(verdict, Upheld)
         return verdict

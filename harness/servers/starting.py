@@ -18,7 +18,7 @@ from .clients import in_background
 from .clocks import FakeClock, libfaketime
 from .cluster import ServerCluster
 from .disks import lazy_disk, why_no_lazyfs
-from .faults import ServerWorld
+from .faults import FaultTargets
 from .network import ServerNetwork
 from .node import LiveNode, Server, stop_all
 from .plans import nanoseconds
@@ -88,13 +88,13 @@ def cluster(
                 disk = lazy_disk(own, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
                 node.lose_unsynced = stack.enter_context(disk)
         for node in members.values():
-            node.command = _words(command(node.server) if callable(command) else command, node.server)
+            node.command = _expand_command(command(node.server) if callable(command) else command, node.server)
             _hand_over(node)
         stack.callback(stop_all, list(members.values()), kill=False)
         for node in members.values():
             node.start()
-        leads = partial(_who_leads, leader, [node.server for node in members.values()], grace) if leader else None
-        running = ServerCluster(ServerWorld(members, network, leads), root, ready, startup)
+        leads = partial(_find_leader, leader, [node.server for node in members.values()], grace) if leader else None
+        running = ServerCluster(FaultTargets(members, network, leads), root, ready, startup)
         running.wait()
         yield running
     if folder is None and not running.has_finding:
@@ -113,7 +113,7 @@ def _new_folder(named: Path | str | None, *, is_shared: bool) -> Path:
     return folder
 
 
-def _words(command: str | Sequence[str], server: Server) -> list[str]:
+def _expand_command(command: str | Sequence[str], server: Server) -> list[str]:
     """Split the command and expand its placeholders. Local files get absolute paths, since a server runs elsewhere."""
     try:
         words = shlex.split(command) if isinstance(command, str) else [str(word) for word in command]
@@ -146,7 +146,7 @@ def _hand_over(node: LiveNode) -> None:
                 os.fsync(file)
 
 
-def _who_leads(leader: Callable[[Server], object], servers: Sequence[Server], timeout_s: float) -> str:
+def _find_leader(leader: Callable[[Server], object], servers: Sequence[Server], timeout_s: float) -> str:
     """Return the first server that claims to lead, or "" after the timeout. Polls, because an election may be running."""
     deadline = time.monotonic() + timeout_s
     queries = {server: in_background(leader, server) for server in servers}

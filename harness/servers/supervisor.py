@@ -35,9 +35,9 @@ def main() -> int:
     try:
         child = _start(request)
     except OSError as error:
-        _answer(f"{error.filename or request['command'][0]}: {error.strerror}")
+        _reply(f"{error.filename or request['command'][0]}: {error.strerror}")
         return 127
-    _answer("")
+    _reply("")
     reaper = threading.Thread(target=_reap, args=(child, wake))
     reaper.start()
     ready: list[int] = []
@@ -72,7 +72,7 @@ def _start(request: dict[str, Any]) -> subprocess.Popen[bytes]:
     )
 
 
-def _answer(line: str) -> None:
+def _reply(line: str) -> None:
     with suppress(BrokenPipeError):
         os.write(1, os.fsencode(f"{line}\n"))
 

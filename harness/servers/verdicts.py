@@ -18,13 +18,13 @@ from ...histories.trace import Trace
 from ...specs.model import Model, acknowledgements, model_name
 from ..campaigns.store import write_atomically
 from ..modules import as_typed
-from ..threads.client import weighed
-from .drawing import NAMED, fault_names
+from ..threads.client import qualify_verdict
+from .explain import explain_with_faults, format_fault
+from .generation import NAMED, fault_names
 from .run import LiveRun
-from .story import fault_in_words, story_with_faults
 
 
-def judged(run: LiveRun, question: Question, model: Model[Any], left_out: Mapping[str, str]) -> Verdict:
+def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Mapping[str, str]) -> Verdict:
     """Check a finished run, and write the verdict next to its history.
 
     Args:
@@ -35,10 +35,12 @@ def judged(run: LiveRun, question: Question, model: Model[Any], left_out: Mappin
     """
     history, folder = read_history(run.path), run.path.parent
     reads = any(each.action not in acknowledgements(model) for each in run.plan.operations)
-    verdict = _with_faults(weighed(assess(history, question).verdict, history, run.answers, reads=reads), run, left_out)
+    verdict = _with_faults(
+        qualify_verdict(assess(history, question).verdict, history, run.answers, reads=reads), run, left_out
+    )
     notes = run.world.network.bypasses[:1]
     if notes:
-        verdict = _doubted(verdict, "some traffic bypassed the proxy")
+        verdict = _make_undecided(verdict, "some traffic bypassed the proxy")
     if run.world.leaderless:
         notes.append(
             f"no server claimed to be leader, so n1 was the target of {', '.join(dict.fromkeys(run.world.leaderless))}"
@@ -66,33 +68,33 @@ def _with_faults(verdict: Verdict, run: LiveRun, left_out: Mapping[str, str]) ->
         kinds = ", ".join(kind for kind in left_out if left_out[kind] == reason)
         notes.append(f"skipped: {kinds} ({reason})")
     missing = [kind for kind in demanded if kind not in fired]
-    notes += [f"{kind} had no effect: {_why_in_vain(kind)}" for kind in missing if kind not in left_out]
-    if idle := [fault_in_words(done.fault) for done in run.faults if not done.fired and done.fault.fault in fired]:
+    notes += [f"{kind} had no effect: {_why_no_effect(kind)}" for kind in missing if kind not in left_out]
+    if idle := [format_fault(done.fault) for done in run.faults if not done.fired and done.fault.fault in fired]:
         notes.append(f"without effect: {'; '.join(dict.fromkeys(idle))}")
     if silent := sorted({read.node for read in run.unread}):
         notes.append(f"final reads did not succeed on {', '.join(silent)}")
     evidence = {**verdict.evidence, "faults": dict(fired), "left_out": dict(left_out)}
     verdict = replace(verdict, notes=(*verdict.notes, *notes), evidence=evidence)
     if isinstance(verdict, Refuted):
-        explanation = story_with_faults(verdict.anomaly, run.faults)
+        explanation = explain_with_faults(verdict.anomaly, run.faults)
         return replace(verdict, anomaly=replace(verdict.anomaly, story=explanation))
     if {read.key for read in run.unread} - {read.key for read in run.read}:
-        return _doubted(
+        return _make_undecided(
             verdict, "some final reads failed on every node, so writes may be lost; raise `recovery` to wait longer"
         )
     if missing or (left_out and not fired):
-        return _doubted(verdict, f"the servers were never affected by {', '.join(missing or left_out)}")
+        return _make_undecided(verdict, f"the servers were never affected by {', '.join(missing or left_out)}")
     return verdict
 
 
-def _doubted(verdict: Verdict, why: str) -> Verdict:
+def _make_undecided(verdict: Verdict, why: str) -> Verdict:
     """Turn an upheld verdict into an undecided one."""
     if not isinstance(verdict, Upheld):
         return verdict
     return Undecided(f"no anomaly was found, but {why}", **finding_of(verdict))
 
 
-def _why_in_vain(kind: str) -> str:
+def _why_no_effect(kind: str) -> str:
     if kind.startswith("clock"):
         return "no server read the time through libfaketime; statically linked and Go programs never do"
     return "no server was running" if kind in {"pause", "crash", "restart", "power-loss"} else "no traffic was affected"

@@ -11,14 +11,14 @@ from ..faults import FAULTS
 from ..faults.membership import needs_operator
 from ..plan import LEADER, Fault, Plan
 from ..system import System
-from .node_life import EFFECTS, INPUTS
+from .node_incarnation import EFFECTS, INPUTS
 
 NODE: Final = re.compile(r"n[1-9]\d*")
-FORTH_AND_BACK: Final = ("clock-offset", "clock-step", "clock-strobe")
+SIGNED_AMOUNT_FAULTS: Final = ("clock-offset", "clock-step", "clock-strobe")
 """Faults whose `amount_ns` may be negative."""
 CLIENT: Final = re.compile(r"c\d+")
 """A client on one side of a partition. It need not have operations in the plan."""
-STATION: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
+CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
 """The address of an incarnation of a client, the shared front or the operator."""
 MESSAGE: Final = re.compile(r"([^>#]+)>([^>#]+)#[1-9]\d*")
 
@@ -45,7 +45,7 @@ def check_plan(plan: Plan, system: System) -> None:
     for fault in plan.faults:
         _check_fault(plan, fault)
     _check_links(plan, tuple(system.variant(plan.variant).services))
-    _check_newcomers(plan, system)
+    _check_membership(plan, system)
 
 
 def _check_links(plan: Plan, services: Sequence[str]) -> None:
@@ -53,19 +53,23 @@ def _check_links(plan: Plan, services: Sequence[str]) -> None:
     known = (*_names(plan), *services)
     for name, link in plan.links.items():
         ends = name.split(">")
-        if name != "*" and (len(ends) != 2 or not all(end in known or STATION.fullmatch(end) for end in ends)):
-            raise UsageError(f"there is no link {name!r}: write 'n1>n2', or '*' for all others; {_who(known)}")
+        if name != "*" and (len(ends) != 2 or not all(end in known or CLIENT_ADDRESS.fullmatch(end) for end in ends)):
+            raise UsageError(
+                f"there is no link {name!r}: write 'n1>n2', or '*' for all others; {_list_endpoints(known)}"
+            )
         if not (0 <= link.loss <= 1 and 0 <= link.duplicate <= 1) or min(link.bytes_per_s, link.queue) < 0:
             raise UsageError(f"the link {name!r} has a probability outside [0, 1], or a negative capacity: {link}")
     for name, delivery in plan.deliveries.items():
         found = MESSAGE.fullmatch(name)
-        if found is None or not all(end in known or STATION.fullmatch(end) for end in found.groups()):
-            raise UsageError(f"there is no message {name!r}: the 17th from n1 to n2 is 'n1>n2#17'; {_who(known)}")
+        if found is None or not all(end in known or CLIENT_ADDRESS.fullmatch(end) for end in found.groups()):
+            raise UsageError(
+                f"there is no message {name!r}: the 17th from n1 to n2 is 'n1>n2#17'; {_list_endpoints(known)}"
+            )
         if (delivery.delay_ns or 0) < 0 or delivery.copies < 1:
             raise UsageError(f"the message {name!r} needs a delay of at least 0 and at least one copy: {delivery}")
 
 
-def _who(nodes: Sequence[str]) -> str:
+def _list_endpoints(nodes: Sequence[str]) -> str:
     return f"the nodes are {', '.join(nodes)}, and clients c0, c1, ..."
 
 
@@ -74,7 +78,7 @@ def _names(plan: Plan) -> tuple[str, ...]:
     return (*plan.node_ids, *(fault.joins for fault in plan.faults if fault.joins))
 
 
-def _check_newcomers(plan: Plan, system: System) -> None:
+def _check_membership(plan: Plan, system: System) -> None:
     """Check that membership changes have an operator, and that joining nodes have new, valid names."""
     if any(needs_operator(fault) for fault in plan.faults) and system.variant(plan.variant).operator is None:
         raise UsageError(f"{system.name} {plan.variant} has no operator, so its members cannot change")
@@ -94,7 +98,7 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
     if (fault.at_ns is None) == (fault.on is None):
         raise UsageError(f"a {fault.fault} needs exactly one of `at_ns` and `on`: {fault}")
     if min(fault.at_ns or 0, fault.undo_after_ns or 0) < 0 or (
-        fault.amount_ns < 0 and fault.fault not in FORTH_AND_BACK
+        fault.amount_ns < 0 and fault.fault not in SIGNED_AMOUNT_FAULTS
     ):
         raise UsageError(f"a {fault.fault} has a negative time: {fault}")
     if fault.on is not None and fault.on.event.partition(":")[0] not in {*INPUTS, *EFFECTS}:

@@ -11,15 +11,15 @@ from ...impl.node import Invocation, Key, Message, NodeId, Outcome, Request
 from ..plan import ClockSkew
 from ..system import ClientFactory
 from .clock import NodeClock
-from .life import Life
+from .incarnation import Incarnation
 from .network import Network
-from .routes import Station
+from .routes import Endpoint
 
 KINDS: Final[Mapping[str, Kind]] = {kind.value: kind for kind in Kind}
 """A lookup table, because looking up an enum member costs as much as sending a message."""
 
 
-class ClientLife(Life, Station):
+class ClientIncarnation(Incarnation, Endpoint):
     """One incarnation of a client, with its own address and process (see `routes.Endpoint`).
 
     Attributes:
@@ -94,10 +94,10 @@ class Session:
         """The address of the current incarnation."""
         return self._first if self._lives == 1 else f"{self._first}.{self._lives}"
 
-    def _next_client(self) -> ClientLife:
+    def _next_client(self) -> ClientIncarnation:
         self._lives += 1
         assert self._factory is not None, "check_plan must reject a plan that needs a missing operator"
-        life = ClientLife(self._network, self, self.address)
+        life = ClientIncarnation(self._network, self, self.address)
         life.code = self._factory(self._kernel.context_of(life.address, life.clock))
         self._network.join(life)
         return life

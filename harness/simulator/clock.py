@@ -14,7 +14,7 @@ MILLION: Final = 1_000_000
 
 Now: TypeAlias = Callable[[], int]
 Fired: TypeAlias = Callable[[str], None]
-Off: TypeAlias = Callable[[int], int]
+OffsetFunction: TypeAlias = Callable[[int], int]
 """Returns the wall clock's offset at a given virtual time."""
 
 
@@ -32,7 +32,7 @@ class NodeClock:
         self.rate_ppm = self._base_ppm = MILLION + skew.drift_ppm
         self._offset_ns = EPOCH_NS + skew.offset_ns
         self._anchor = self._counted = 0
-        self._off: list[tuple[str, Off]] = []
+        self._off: list[tuple[str, OffsetFunction]] = []
         self._drifts_ppm: list[int] = []
 
     def monotonic_ns(self) -> int:
@@ -56,7 +56,7 @@ class NodeClock:
             self._fired("clock-drift")
         return delay_ns * MILLION // self.rate_ppm
 
-    def put_off(self, kind: str, off: Off) -> Callable[[], None]:
+    def put_off(self, kind: str, off: OffsetFunction) -> Callable[[], None]:
         """Add an offset to the wall clock for a fault of this kind, and return a function that removes it."""
         entry = (kind, off)
         self._off.append(entry)

@@ -12,16 +12,16 @@ from ...histories.event import Kind
 from ...histories.values import Value
 from ...impl.node import MS, Invocation, NodeId
 from ..plan import Fault
-from .client import ClientLife, Session
+from .client import ClientIncarnation, Session
 from .disk import NodeDisk
 from .kernel import Kernel
 from .machine import Machine, Undo
 from .network import Network
-from .node_life import Tally
+from .node_incarnation import EventCounter
 
 JoinOrLeave: TypeAlias = Literal["join", "leave"]
 
-AGAIN_NS: Final = 100 * MS
+RETRY_DELAY_NS: Final = 100 * MS
 """The delay before the operator retries a membership change that did not succeed."""
 
 
@@ -43,7 +43,7 @@ class Operator(Session):
         super().__init__(network, "operator", network.kernel.variant.operator)
         self._requests: deque[MembershipChange] = deque()
         self._open = False
-        self.life: ClientLife | None = None
+        self.life: ClientIncarnation | None = None
 
     def ask(self, action: JoinOrLeave, node: NodeId, then: Callable[[], None] | None = None) -> None:
         """Queue a join or leave behind the changes already requested."""
@@ -59,7 +59,7 @@ class Operator(Session):
         kernel.at(kernel.now + kernel.plan.client_timeout_ns, self._expire, life, None)
         life.invoke(Invocation(action=request.action, argument=request.node))
 
-    def _expire(self, life: ClientLife, _: None) -> None:
+    def _expire(self, life: ClientIncarnation, _: None) -> None:
         if self._open and life is self.life:
             self._ended(Kind.INFO, "timeout")
 
@@ -73,7 +73,7 @@ class Operator(Session):
         if self.life is not None:
             self.life.end()
         if outcome is not Kind.OK:
-            self._kernel.at(self._kernel.now + AGAIN_NS, self._invoke)
+            self._kernel.at(self._kernel.now + RETRY_DELAY_NS, self._invoke)
             return
         self._made(self._requests.popleft())
         if self._requests:
@@ -108,7 +108,7 @@ class Cluster:
 
     def __init__(self, kernel: Kernel) -> None:
         self.kernel, self.network = kernel, Network(kernel)
-        self.tallies = {(fault.on.node, fault.on.event): Tally() for fault in kernel.plan.faults if fault.on}
+        self.tallies = {(fault.on.node, fault.on.event): EventCounter() for fault in kernel.plan.faults if fault.on}
         self.machines: dict[str, Machine] = {}
         for name in kernel.plan.node_ids:
             self._install(name)

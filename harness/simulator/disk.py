@@ -20,7 +20,7 @@ class Removed(Enum):
     REMOVED = "removed"
 
 
-class DiskAsSeen(Protocol):
+class DiskView(Protocol):
     """A disk as its node sees it: the disk itself, or a wrapper that a fault has installed."""
 
     @property
@@ -123,7 +123,7 @@ class NodeDisk:
         self._damaged[key] = None
 
 
-class RememberingDisk(NodeDisk):
+class RollbackDisk(NodeDisk):
     """A disk that can be rolled back. It stores an undo log, so it is only used for plans with rollbacks."""
 
     __slots__ = ("_now", "_replaced")

@@ -7,7 +7,7 @@ from typing import Final
 from ...histories.event import Kind
 from ...histories.values import Value, freeze
 from ...impl.node import Invocation, Outcome
-from .client import KINDS, ClientLife, Session
+from .client import KINDS, ClientIncarnation, Session
 from .network import Network
 
 ADDRESS: Final = "front"
@@ -33,26 +33,26 @@ class Front(Session):
         self.life = self._next_client()
 
 
-class Visitor:
+class FrontClient:
     """A client of the shared front. It is replaced after an indeterminate operation, while the front continues."""
 
     def __init__(self, front: Front, caller: Session) -> None:
         self._front, self.caller = front, caller
-        self.present: Visit | None = None
+        self.present: FrontOutbox | None = None
 
     def invoke(self, invocation: Invocation) -> None:
         life = self._front.life
-        self.present = Visit(self, life)
+        self.present = FrontOutbox(self, life)
         life.begin(invocation, self.present)
 
     def end(self) -> None:
         self.present = None
 
 
-class Visit:
+class FrontOutbox:
     """The outbox of one operation at a shared front. Effects use the front's address; `complete` goes to the client."""
 
-    def __init__(self, visitor: Visitor, life: ClientLife) -> None:
+    def __init__(self, visitor: FrontClient, life: ClientIncarnation) -> None:
         self._visitor, self._life = visitor, life
         self.send, self.note = life.send, life.note
         self.set_timer, self.cancel_timer = life.set_timer, life.cancel_timer

@@ -34,7 +34,7 @@ BEFORE_ALL: Final = -1
 """The sequence number of the event that ends the run, which precedes all simultaneous events."""
 
 
-class Over(Exception):
+class RunEnded(Exception):
     """Raised to end the run normally."""
 
 
@@ -86,7 +86,7 @@ class Kernel:
                 record(time)
                 record(sequence)
                 step(a, b)
-        except Over:
+        except RunEnded:
             return
         self.findings.append(
             f"the run was cut off at {self.now} ns, after {events_max} events: does each message cause more messages?"
@@ -122,16 +122,16 @@ class Kernel:
 
     def find(self, who: str, error: Exception) -> str:
         """Record an exception in node or client code as a finding, and return its type and location."""
-        what, where = type(error).__name__, place_of(error)
+        what, where = type(error).__name__, locate_error(error)
         self.findings.append(f"{who} at {self.now} ns: {what}: {error} ({where})")
         return f"{what} at {where}"
 
 
 def _end(_: None, __: None) -> None:
-    raise Over
+    raise RunEnded
 
 
-def place_of(error: Exception) -> str:
+def locate_error(error: Exception) -> str:
     """Return where `error` was raised, as `file.py:17`. The folder is omitted because it differs between machines."""
     frames = traceback.extract_tb(error.__traceback__)
     return f"{Path(frames[-1].filename).name}:{frames[-1].lineno}" if frames else "?"

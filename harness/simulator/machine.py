@@ -10,18 +10,18 @@ from ...impl.node import Context
 from ..plan import ClockSkew, Disk
 from ..randomness import SeededRng, stream
 from .clock import NodeClock
-from .disk import DiskAsSeen, NodeDisk, RememberingDisk
+from .disk import DiskView, NodeDisk, RollbackDisk
 from .network import Network
-from .node_life import NodeLife, Slowed, Tally, count
-from .routes import Station
+from .node_incarnation import EventCounter, NodeIncarnation, SlowedCode, count_events
+from .routes import Endpoint
 
-DiskChange: TypeAlias = Callable[[DiskAsSeen], DiskAsSeen]
+DiskChange: TypeAlias = Callable[[DiskView], DiskView]
 Hook: TypeAlias = Callable[[], object]
 Undo: TypeAlias = Callable[[], object]
 """A function that undoes a fault."""
 
 
-class Machine(Station):
+class Machine(Endpoint):
     """Hosts the successive incarnations of one node (see `routes.Endpoint`).
 
     Args:
@@ -38,13 +38,13 @@ class Machine(Station):
         down_by: The kind of fault that keeps the node down until it ends, or "".
     """
 
-    life: NodeLife
+    life: NodeIncarnation
 
     def __init__(
         self,
         network: Network,
         name: str,
-        tallies: Mapping[tuple[str, str], Tally],
+        tallies: Mapping[tuple[str, str], EventCounter],
         disk: NodeDisk | None = None,
     ) -> None:
         kernel = self.kernel = network.kernel
@@ -68,12 +68,12 @@ class Machine(Station):
     # --- incarnations
 
     def _new_incarnation(self) -> None:
-        self.life = NodeLife(self._network, self, self.clock, self.disk_as_seen, self.failed)
+        self.life = NodeIncarnation(self._network, self, self.clock, self.disk_as_seen, self.failed)
         for _ in range(self._pauses):
             self.life.hold()
         for (node, event), tally in self._tallies.items():
             if node in {self.name, "*"}:
-                count(self.life, event, partial(tally.tell, self.name))
+                count_events(self.life, event, partial(tally.tell, self.name))
         self.receive = self.life.receive
 
     def boot(self) -> None:
@@ -174,8 +174,8 @@ class Machine(Station):
 
     def _apply_slowdown(self) -> None:
         self.life.work_ns = self.work_ns
-        if self.work_ns and not isinstance(self.life.code, Slowed):
-            self.life.code = Slowed(self.life.code)
+        if self.work_ns and not isinstance(self.life.code, SlowedCode):
+            self.life.code = SlowedCode(self.life.code)
 
     def let_drift(self, rate_ppm: int) -> Undo:
         """Change the rate of the clocks, and of the running timers."""
@@ -191,9 +191,9 @@ class Machine(Station):
     # --- the disk
 
     @property
-    def disk_as_seen(self) -> DiskAsSeen:
+    def disk_as_seen(self) -> DiskView:
         """The disk as the node sees it, with the wrappers of all active faults."""
-        seen: DiskAsSeen = self.disk
+        seen: DiskView = self.disk
         for change in self._changes:
             seen = change(seen)
         return seen
@@ -217,7 +217,7 @@ class Machine(Station):
 
     def roll_back(self, to_ns: int) -> None:
         """Restore the disk as of `to_ns`. The node must be down, and the plan must have a rollback."""
-        assert isinstance(self.disk, RememberingDisk), "the plan has no rollback"
+        assert isinstance(self.disk, RollbackDisk), "the plan has no rollback"
         self.disk.roll_back(to_ns)
 
     @property
@@ -228,5 +228,5 @@ class Machine(Station):
     def _empty_disk(self) -> NodeDisk:
         kernel, sync_ns = self.kernel, self._planned_disk.sync_ns
         if any(fault.fault == "rollback" for fault in kernel.plan.faults):
-            return RememberingDisk(sync_ns, lambda: kernel.now)
+            return RollbackDisk(sync_ns, lambda: kernel.now)
         return NodeDisk(sync_ns)

@@ -55,7 +55,7 @@ class Nemesis:
         if hit is None:
             return
         self.began_ns[number] = self._kernel.now
-        self._record(hit.fault, whom(hit))
+        self._record(hit.fault, fault_targets(hit))
         self._kernel.in_force += 1
         self._undo[number] = hit, self._actions[hit.fault](self._cluster, hit)
         if hit.undo_after_ns is not None:
@@ -68,7 +68,7 @@ class Nemesis:
         fault, undo = found
         self._kernel.in_force -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
-            self._record(f"undo-{fault.fault}", whom(fault))
+            self._record(f"undo-{fault.fault}", fault_targets(fault))
         undo()
 
     def heal(self) -> None:
@@ -108,6 +108,6 @@ class Nemesis:
         return next(led, (*present, *self._kernel.plan.node_ids)[0])
 
 
-def whom(fault: Fault) -> tuple[Value, ...]:
+def fault_targets(fault: Fault) -> tuple[Value, ...]:
     """Return a fault's targets for the history: the sides or links of a partition, the nodes, or the joining node."""
     return fault.sides or fault.cut or fault.nodes or ((fault.joins,) if fault.joins else ())

@@ -23,10 +23,10 @@ from ...impl.node import Message
 from ..plan import Delivery, Link
 from ..randomness import delays, stream
 from .kernel import Kernel
-from .routes import DELAY_BITS, InFlight, Route, Rule, Station, Turn
+from .routes import DELAY_BITS, Endpoint, InFlight, Route, Rule, Stage
 from .traffic import rules_of
 
-LOSE, DELAY = Turn.LOSE, Turn.DELAY
+LOSE, DELAY = Stage.LOSE, Stage.DELAY
 
 
 class Network:
@@ -37,7 +37,7 @@ class Network:
         self._plan = kernel.plan
         self._agenda, self._sequence = kernel.agenda, kernel.sequence
         self._routes: dict[tuple[str, str], Route] = {}
-        self._stations: dict[str, Station] = {}
+        self._stations: dict[str, Endpoint] = {}
         self._rules: list[Rule] = []
         self._message_ids = 0
 
@@ -46,11 +46,11 @@ class Network:
         """The number of messages sent."""
         return sum(route.sent for route in self._routes.values())
 
-    def join(self, station: Station) -> None:
+    def join(self, station: Endpoint) -> None:
         """Register an endpoint under its address."""
         self._stations[station.address] = station
 
-    def route(self, sender: Station, to: str) -> Route:
+    def route(self, sender: Endpoint, to: str) -> Route:
         """Return the route from `sender` to the address `to`.
 
         Raises:
@@ -63,7 +63,7 @@ class Network:
             found = self._routes[sender.address, to] = self._opened(sender, self._stations[to])
         return found
 
-    def _opened(self, sender: Station, receiver: Station) -> Route:
+    def _opened(self, sender: Endpoint, receiver: Endpoint) -> Route:
         name = f"{sender.name}>{receiver.name}"
         links = self._plan.links
         link = links.get(name) or links.get("*") or Link()

@@ -29,7 +29,7 @@ class Receiver(Protocol):
         ...
 
 
-class Station:
+class Endpoint:
     """A network endpoint: a machine, or an incarnation of a client or service.
 
     Attributes:
@@ -45,7 +45,7 @@ class Station:
     receive: Callable[[str, Message], None]
 
 
-class Turn(IntEnum):
+class Stage(IntEnum):
     """The stage in which a rule runs."""
 
     LOSE = 0
@@ -68,7 +68,7 @@ class Rule:
         watches: Whether `sent` and `arrived` are called for each message.
     """
 
-    turn: ClassVar[Turn]
+    turn: ClassVar[Stage]
     watches: ClassVar[bool] = False
     kind: str
     shift: int
@@ -114,8 +114,8 @@ class Route:
         is_simple: Whether there is no tracing, no watcher and no fixed delivery.
     """
 
-    sender: Station
-    receiver: Station
+    sender: Endpoint
+    receiver: Endpoint
     draw: Callable[[int], int]
     delays: tuple[int, ...]
     deliveries: dict[int, Delivery]

@@ -9,7 +9,7 @@ import msgspec
 
 from ..plan import Delay, Fault
 from ..randomness import QUANTILES, delays
-from .routes import InFlight, Rule, Turn
+from .routes import InFlight, Rule, Stage
 
 TAIL_MAX: Final = 50
 """The maximum heavy-tail delay, as a multiple of the fault's `amount_ns`."""
@@ -46,20 +46,20 @@ TAIL: Final = Bits(40, 12)
 """Fields of the remixed bits."""
 
 
-def further(random_bits: int) -> int:
+def remix(random_bits: int) -> int:
     """Derive more random bits by multiplying with an odd constant. Only the upper half is well mixed."""
     return random_bits * 0x9E37_79B9_7F4A_7C15 & 0xFFFF_FFFF_FFFF_FFFF
 
 
-def part_of(amount_ns: int, random_bits: int) -> int:
+def uniform_delay(amount_ns: int, random_bits: int) -> int:
     """Return a uniformly distributed duration between 0 and `amount_ns`."""
     return amount_ns * (random_bits >> AMOUNT.shift) // QUANTILES
 
 
-class OnLinks(Rule):
+class LinkRule(Rule):
     """A rule for all links to or from a fault's nodes. If it has a bit field, it applies with probability `rate`."""
 
-    turn = Turn.CHANGE
+    turn = Stage.CHANGE
     bits: ClassVar[Bits] = ALWAYS
 
     def __init__(self, fault: Fault) -> None:
@@ -72,10 +72,10 @@ class OnLinks(Rule):
         return sender in self._nodes or receiver in self._nodes
 
 
-class Loss(OnLinks):
+class Loss(LinkRule):
     """Drops a message."""
 
-    turn = Turn.LOSE
+    turn = Stage.LOSE
     bits = LOSS
 
     def change(self, flight: InFlight) -> bool:
@@ -83,30 +83,30 @@ class Loss(OnLinks):
         return True
 
 
-class Duplication(OnLinks):
+class Duplication(LinkRule):
     """Delivers a second copy, up to `amount_ns` after the first."""
 
     bits = DUPLICATE
 
     def change(self, flight: InFlight) -> bool:
-        flight.delays.append(flight.delays[0] + part_of(self._amount_ns, flight.luck))
+        flight.delays.append(flight.delays[0] + uniform_delay(self._amount_ns, flight.luck))
         return True
 
 
-class Delaying(OnLinks):
+class UniformDelay(LinkRule):
     """Adds a uniform delay of up to `amount_ns`, so that other messages may overtake."""
 
-    turn = Turn.DELAY
+    turn = Stage.DELAY
     bits = LATE
 
     def change(self, flight: InFlight) -> bool:
         return flight.put_off(self.late_ns(flight.luck))
 
     def late_ns(self, random_bits: int) -> int:
-        return part_of(self._amount_ns, random_bits)
+        return uniform_delay(self._amount_ns, random_bits)
 
 
-class HeavyTail(Delaying):
+class HeavyTail(UniformDelay):
     """Delays every message: most by less than half of `amount_ns`, and a few by much more."""
 
     bits = ALWAYS
@@ -117,7 +117,7 @@ class HeavyTail(Delaying):
         self._quantiles = delays(Delay(shape="heavy_tail", min_ns=0, mean_ns=mean_ns, max_ns=TAIL_MAX * mean_ns))
 
     def late_ns(self, random_bits: int) -> int:
-        return self._quantiles[TAIL.of(further(random_bits))]
+        return self._quantiles[TAIL.of(remix(random_bits))]
 
 
 class PartitionRule(Rule):
@@ -127,7 +127,7 @@ class PartitionRule(Rule):
     """
 
     shift, mask, limit = ALWAYS.shift, ALWAYS.mask, 1
-    turn = Turn.LOSE
+    turn = Stage.LOSE
 
     def __init__(self, fault: Fault, nodes: Collection[str]) -> None:
         self.kind, self._nodes = fault.fault, nodes
@@ -153,10 +153,10 @@ class PartitionRule(Rule):
         return True
 
 
-class Jam(PartitionRule):
+class HoldingPartition(PartitionRule):
     """A partition that holds messages until it ends. They are then sent again, subject to the other rules."""
 
-    turn = Turn.HOLD
+    turn = Stage.HOLD
 
     def __init__(self, fault: Fault, nodes: Collection[str], decide: Callable[[InFlight], None]) -> None:
         super().__init__(fault, nodes)
@@ -173,10 +173,10 @@ class Jam(PartitionRule):
             self._decide(flight)
 
 
-class Slowdown(PartitionRule):
+class SlowPartition(PartitionRule):
     """A partition that delays messages by `amount_ns` instead of dropping them."""
 
-    turn = Turn.DELAY
+    turn = Stage.DELAY
 
     def change(self, flight: InFlight) -> bool:
         return flight.put_off(self._amount_ns)

@@ -26,14 +26,14 @@ from ..guards.garbage import collector_paused
 from ..plan import Plan
 from ..system import System
 from ..world import PlanRunner
-from .caller import Caller
 from .checks import check_plan
+from .client_session import ClientSession
 from .cluster import Cluster
 from .faults import ACTIONS
 from .front import Front
 from .kernel import Kernel
 from .nemesis import Nemesis
-from .service import ServiceLife
+from .service import ServiceIncarnation
 
 __all__ = ["Run", "Simulator", "run_plan"]
 
@@ -46,12 +46,12 @@ class Simulation:
         self._kernel, network = kernel, self.cluster.network
         self.nemesis = Nemesis(self.cluster, ACTIONS)
         for address, factory in kernel.variant.services.items():
-            network.join(ServiceLife(network, address, factory))
+            network.join(ServiceIncarnation(network, address, factory))
         front = Front(network) if kernel.plan.front == "one" else None
         in_order = sorted(kernel.plan.operations, key=attrgetter("client", "at_ns"))
         clients = in_order[-1].client + 1 if in_order else 0
         self._callers = [
-            Caller(network, front, tuple(mine), clients, self._finished)
+            ClientSession(network, front, tuple(mine), clients, self._finished)
             for _, mine in groupby(in_order, attrgetter("client"))
         ]
 

@@ -7,13 +7,13 @@ from functools import partial
 from ..plan import ClockSkew
 from ..system import NodeFactory
 from .clock import NodeClock
+from .incarnation import Incarnation
 from .kernel import Kernel
-from .life import Life
 from .network import Network
-from .routes import Station
+from .routes import Endpoint
 
 
-class ServiceLife(Life, Station):
+class ServiceIncarnation(Incarnation, Endpoint):
     """The only incarnation of a service (see `routes.Endpoint`). An exception in its code is a finding."""
 
     def __init__(self, network: Network, address: str, factory: NodeFactory) -> None:

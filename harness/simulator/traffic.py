@@ -12,8 +12,8 @@ from ...impl.node import SECOND
 from ..plan import Fault, Link
 from ..randomness import delays
 from .kernel import Kernel
-from .routes import InFlight, Route, Rule, Turn
-from .rules import OVERTAKEN, Duplication, Loss, OnLinks, further
+from .routes import InFlight, Route, Rule, Stage
+from .rules import OVERTAKEN, Duplication, LinkRule, Loss, remix
 
 Next: TypeAlias = Callable[[InFlight], None]
 """The network's continuation for a message that a rule has held."""
@@ -22,14 +22,14 @@ SIZES: Final = msgspec.json.Encoder(enc_hook=dict)
 """The encoder that defines a message's size: the length of its fields as JSON."""
 
 
-class QueueLimit(OnLinks):
+class QueueLimit(LinkRule):
     """Allows at most `count` messages in flight on a link, and drops the rest.
 
     A message occupies a slot until its first arrival; duplicates need none. Messages sent before the rule started do
     not count. Messages held by a partition count from the end of the partition.
     """
 
-    turn = Turn.ADMIT
+    turn = Stage.ADMIT
     watches: ClassVar[bool] = True
 
     def __init__(self, fault: Fault) -> None:
@@ -50,7 +50,7 @@ class QueueLimit(OnLinks):
         self._taken.get(flight.route, set()).discard(flight.number)
 
 
-class Bandwidth(OnLinks):
+class Bandwidth(LinkRule):
     """Transmits the messages of a link one at a time, at `count` bytes per second, before the link's delay applies.
 
     With several active limits, a message passes each in turn. Duplicates are made afterward and use no bandwidth.
@@ -101,7 +101,7 @@ class Bandwidth(OnLinks):
                 self._leave(*line.popleft())
 
 
-class Reordering(OnLinks):
+class Reordering(LinkRule):
     """With probability `rate`, holds an arriving message until a later one on the same link has overtaken it.
 
     The message waits at most `amount_ns`. It does not wait if a later one has already arrived, or on a FIFO link.
@@ -119,7 +119,7 @@ class Reordering(OnLinks):
 
     def change(self, flight: InFlight) -> bool:
         """Mark the message if it is selected. Whether it must wait is only known when it arrives."""
-        if OVERTAKEN.of(further(flight.luck)) < self._below and not flight.route.fifo:
+        if OVERTAKEN.of(remix(flight.luck)) < self._below and not flight.route.fifo:
             flight.waits = self._holds
         return False
 

@@ -20,26 +20,26 @@ from ..randomness import SeededRng, stream
 from ..world import ReplayOptions, World
 from .coverage import Coverage
 from .plan import Script, StressPlan, draw, read_stress_plan, script_of, write_stress_plan
-from .preparation import prepared
+from .preparation import prepare_testbed
 from .subject import Invoke
-from .testbed import JudgedRun, Testbed, noted
+from .testbed import CheckedRun, Testbed, with_note
 from .verdicts import history_of
 
 SYSTEM: Final = "stress"
-PLAN: Final = "stress.json"
+PLAN_FILE: Final = "stress.json"
 """The plan file. It is not called plan.json, because it does not hold a `Plan`."""
 
 RATES: Final = (0.5, 0.2, 0.1, 0.05, 0.02)
 """Probabilities of a thread switch at each switch point. Each run uses one of them."""
 
-LIKELIER: Final = 100
+GIL_RUNS_MAX: Final = 100
 """The number of extra runs that look for a failure possible under the GIL, after finding one that is not."""
 
 HANGING_MAX: Final = 3
 """The number of hanging runs after which testing stops, because each takes seconds."""
 
-UNUSUAL: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
-LONGER: Final = (
+FREE_THREADED_NOTE: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
+LONGER_SCHEDULE_NOTE: Final = (
     "CPython does not switch threads there while it has the GIL, but a longer schedule also fails under the GIL"
 )
 """Notes for a schedule that cannot occur under the GIL."""
@@ -71,22 +71,22 @@ Stressed = StressResult
 
 
 @dataclass(frozen=True)
-class ThreadsWorld(World[StressPlan, JudgedRun, StressResult]):
+class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     """Runs one object under a given thread schedule. It injects no faults, and a replay is exact."""
 
     name = "threads"
 
     testbed: Testbed
 
-    def run(self, plan: StressPlan, /) -> JudgedRun:
+    def run(self, plan: StressPlan, /) -> CheckedRun:
         return self.testbed.told(self.testbed.run(plan.operations, script_of(plan.switches)))
 
     @classmethod
     def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
         assert checked.plan is not None, "only failures are saved"
         assert checked.history is not None
-        files = {PLAN: write_stress_plan(checked.plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
-        return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN)
+        files = {PLAN_FILE: write_stress_plan(checked.plan), "history.jsonl": b"".join(jsonl.write(checked.history))}
+        return Store(store).write(SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE)
 
     @classmethod
     def replay(cls, path: Path, _options: ReplayOptions, /) -> StressResult:
@@ -122,12 +122,12 @@ def stress(
     Raises:
         UsageError: The object cannot be found or created, or has no methods for the model.
     """
-    with prepared(factory, model, calls or {}, invoke) as testbed:
+    with prepare_testbed(factory, model, calls or {}, invoke) as testbed:
 
-        def run_random(number: int, *, is_usual: bool = False) -> JudgedRun:
+        def run_random(number: int, *, is_usual: bool = False) -> CheckedRun:
             rng = SeededRng(stream(seed, "stress", str(number)))
             program = draw(testbed.subject, rng, threads=threads, operations=operations)
-            return testbed.run(program, _luck(rng), is_usual=is_usual)
+            return testbed.run(program, _random_script(rng), is_usual=is_usual)
 
         coverage = Coverage(testbed.subject)
         checked, number = testbed.rehearse(), 0
@@ -140,7 +140,7 @@ def stress(
         if isinstance(checked.verdict, Refuted):
             small = testbed.shrink(checked)
             if not testbed.is_usual(small):
-                others = (run_random(number + more, is_usual=True) for more in range(LIKELIER))
+                others = (run_random(number + more, is_usual=True) for more in range(GIL_RUNS_MAX))
                 usual = next((testbed.shrink(other) for other in others if isinstance(other.verdict, Refuted)), None)
                 small = _simpler(small, usual)
             return _report_failure(testbed.told(small), testbed, number, store)
@@ -158,7 +158,7 @@ def replay(path: Path) -> StressResult:
         raise UsageError(
             f"{path}: cannot replay an object whose factory is local to a function; define it at module level"
         )
-    with prepared(plan.factory, plan.model, plan.calls, plan.invoke or None) as testbed:
+    with prepare_testbed(plan.factory, plan.model, plan.calls, plan.invoke or None) as testbed:
         testbed.rehearse()
         checked = ThreadsWorld(testbed).run(plan)
     coverage, threads = Coverage(testbed.subject), len({operation.thread for operation in plan.operations})
@@ -178,20 +178,20 @@ def replay(path: Path) -> StressResult:
     )
 
 
-def _luck(rng: Rng) -> Script:
+def _random_script(rng: Rng) -> Script:
     rate = rng.choice(RATES)
     return lambda _operation, _step, threads: rng.choice(tuple(threads)) if rng.random() < rate else None
 
 
-def _simpler(checked: JudgedRun, usual: JudgedRun | None) -> JudgedRun:
+def _simpler(checked: CheckedRun, usual: CheckedRun | None) -> CheckedRun:
     """Choose the failure to report. Prefer `usual`, which can occur under the GIL, unless it is clearly longer."""
     if usual is None:
-        return noted(checked, UNUSUAL)
+        return with_note(checked, FREE_THREADED_NOTE)
     size, usual_size = (len(each.plan.operations) + len(each.plan.switches) for each in (checked, usual))
-    return usual if usual_size <= size + 1 else noted(checked, LONGER)
+    return usual if usual_size <= size + 1 else with_note(checked, LONGER_SCHEDULE_NOTE)
 
 
-def _report_failure(checked: JudgedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:
+def _report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:
     """Return the result for a failing run, and save it if there is a store."""
     assert isinstance(checked.verdict, Refuted), "only failures are saved"
     plan, history = checked.plan, history_of(checked.execution, testbed.subject.model)
@@ -200,7 +200,7 @@ def _report_failure(checked: JudgedRun, testbed: Testbed, runs: int, store: Path
         return result
     digest = blake2b(write_stress_plan(plan), digest_size=4).hexdigest()
     folder = ThreadsWorld.save(result, store, f"{plan.factory.rpartition(':')[2] or 'object'}-{digest}")
-    command = f"upheld stress --replay {shlex.quote(str(folder / PLAN))}" if plan.factory else ""
+    command = f"upheld stress --replay {shlex.quote(str(folder / PLAN_FILE))}" if plan.factory else ""
     return replace(result, folder=folder, replay=command)
 
 
@@ -210,7 +210,7 @@ def kept(store: Store) -> Iterator[StoredRun]:
     Raises:
         UsageError: A plan cannot be read.
     """
-    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN}")):
+    for path in sorted(store.root.absolute().glob(f"{SYSTEM}/*/{PLAN_FILE}")):
         plan = read_stress_plan(path)
         yield StoredRun(
             system=SYSTEM,

@@ -71,15 +71,15 @@ def exercise(
             schedule = [
                 [each for each in program if each.thread == client and not each.last] for client in range(clients)
             ]
-            running = [pool.submit(_use, subject, recorder, mine) for mine in schedule]
+            running = [pool.submit(_run_client, subject, recorder, mine) for mine in schedule]
             results = [each for client in running for each in client.result()]
-            results += _use(subject, recorder, [each for each in program if each.last])
+            results += _run_client(subject, recorder, [each for each in program if each.last])
         history = read_history(file)
         reads = not acknowledgements(resolved_model).keys() >= set(subject.actions)
-        return weighed(assess(history, model=resolved_model).verdict, history, results, reads=reads)
+        return qualify_verdict(assess(history, model=resolved_model).verdict, history, results, reads=reads)
 
 
-def _use(subject: Subject, recorder: Recorder, schedule: Sequence[ThreadOperation]) -> list[str]:
+def _run_client(subject: Subject, recorder: Recorder, schedule: Sequence[ThreadOperation]) -> list[str]:
     """Perform one client's operations and return their results. Errors are recorded, and the client continues."""
     results = []
     for planned in schedule:
@@ -95,7 +95,7 @@ def _use(subject: Subject, recorder: Recorder, schedule: Sequence[ThreadOperatio
             raise
         except Exception:  # noqa: BLE001, S112  # noqa: BLE001, S112  # the recorder has recorded the error
             continue
-        results.append(answer(result))
+        results.append(format_result(result))
     return results
 
 
@@ -106,7 +106,7 @@ SLICES: Final = 10
 """The number of equal time slices in which successful operations are counted."""
 
 
-def answer(result: Any) -> str:
+def format_result(result: Any) -> str:
     """Return a canonical string for a result, so that equal results compare equal."""
     try:
         return to_json(freeze(result))
@@ -114,7 +114,7 @@ def answer(result: Any) -> str:
         return repr(result)
 
 
-def weighed(verdict: Verdict, history: History, results: Collection[str], *, reads: bool) -> Verdict:
+def qualify_verdict(verdict: Verdict, history: History, results: Collection[str], *, reads: bool) -> Verdict:
     """Add success statistics to a verdict, and make it undecided if the run proves nothing.
 
     Args:
@@ -125,7 +125,7 @@ def weighed(verdict: Verdict, history: History, results: Collection[str], *, rea
     """
     ended = [event for event in history if event.kind is not Kind.INVOKE and event.process not in {"nemesis", PHASES}]
 
-    reason = _why_nothing(results, ended, reads=reads)
+    reason = _why_vacuous(results, ended, reads=reads)
     if reason:
         about = finding_of(verdict, consistency="", evidence={}, notes=())
         verdict = Undecided(f"nothing was proven: {reason}", is_vacuous=True, **about)
@@ -135,7 +135,7 @@ def weighed(verdict: Verdict, history: History, results: Collection[str], *, rea
     return _with_successes(verdict, history[0].time or 0, ended)
 
 
-def _why_nothing(results: Collection[str], ended: Sequence[Event], *, reads: bool) -> str:
+def _why_vacuous(results: Collection[str], ended: Sequence[Event], *, reads: bool) -> str:
     """Return the reason why the results prove nothing under any model, or ""."""
     if not results:
         return f"none of {len(ended)} operations succeeded"
@@ -156,17 +156,17 @@ def _with_successes(verdict: Verdict, begin_ns: int, ended: Sequence[Event]) -> 
     for time_ns in times:
         counts[(time_ns - begin_ns) // slice_ns] += 1
     over_time = f"operations that succeeded in each tenth of the run: {' '.join(map(str, counts))}"
-    notes = [over_time + (f"; none in the last {in_seconds(silent_ns)}" if silent_ns > slice_ns else "")]
+    notes = [over_time + (f"; none in the last {format_seconds(silent_ns)}" if silent_ns > slice_ns else "")]
     unsuccessful = [event for event in ended if (event.time or 0) > last_ns]
     if len(unsuccessful) > 1:
         notes.append(
-            f"nothing succeeded in the last {in_seconds(silent_ns)}, in which {len(unsuccessful)} operations were tried: "
+            f"nothing succeeded in the last {format_seconds(silent_ns)}, in which {len(unsuccessful)} operations were tried: "
             f"the verdict covers what came before; the first error after that: {unsuccessful[0].error}"
         )
     evidence = {**verdict.evidence, "successes": counts, "slice_ns": slice_ns, "silent_ns": silent_ns}
     return replace(verdict, evidence=evidence, notes=(*verdict.notes, *(notes if times else ())))
 
 
-def in_seconds(time_ns: int) -> str:
+def format_seconds(time_ns: int) -> str:
     """Format a duration, as in `1.250 s`."""
     return f"{time_ns / 1_000_000_000:.3f} s"

@@ -9,7 +9,7 @@ from ...checkers.verdict import Undecided, Upheld
 from ...histories.event import Kind, Missing
 from ...specs.model import acknowledgements, model_name
 from .subject import Subject
-from .testbed import JudgedRun
+from .testbed import CheckedRun
 
 
 @dataclass
@@ -42,7 +42,7 @@ class Coverage:
     open: int = 0
     hanging: int = 0
 
-    def add(self, checked: JudgedRun) -> None:
+    def add(self, checked: CheckedRun) -> None:
         """Add a run that did not fail."""
         execution = checked.execution
         self.runs += 1

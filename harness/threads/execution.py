@@ -11,7 +11,7 @@ from ...histories.values import Value
 from ...specs.model import Call
 from ..guards.garbage import collector_paused
 from .plan import Switch, ThreadOperation
-from .points import Place, within
+from .points import Place, format_place
 from .scheduler import Scheduler
 from .subject import Subject
 from .thread import Stuck, Thread
@@ -32,7 +32,7 @@ class Raised:
     where: str
 
     def __str__(self) -> str:
-        return f"thread {self.asked.thread}: {self.asked.action} raises {described(self.error)}{self.where}"
+        return f"thread {self.asked.thread}: {self.asked.action} raises {format_error(self.error)}{self.where}"
 
 
 @dataclass
@@ -142,14 +142,14 @@ class _Run:
 
     def _raised(self, operation: ThreadOperation, error: BaseException) -> bool:
         place = self.scheduler.points.raised(error)
-        raised = Raised(operation, error, f" {within(place)}" if place else "")
+        raised = Raised(operation, error, f" {format_place(place)}" if place else "")
         if type(error) in self.subject.refusals.get(operation.action, ()):
             finds = self.subject.finds_nothing(operation.action)
             name = type(error).__name__
             self._record(operation, Kind.OK if finds else Kind.FAIL, value=None if finds else MISSING, error=name)
             self.result.refused = self.result.refused or str(raised)
             return True
-        self._record(operation, Kind.INFO, error=described(error))
+        self._record(operation, Kind.INFO, error=format_error(error))
         self.result.raised.append(raised)
         return False
 
@@ -169,6 +169,6 @@ class _Run:
         )
 
 
-def described(error: BaseException) -> str:
+def format_error(error: BaseException) -> str:
     """Format an exception, as in `IndexError: pop from an empty deque`."""
     return f"{type(error).__name__}: {error}".removesuffix(": ")

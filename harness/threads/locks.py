@@ -160,7 +160,7 @@ def sentinel() -> Any:
     return REAL_SENTINEL() if waiter is None else waiter.held_to_the_end()
 
 
-DISGUISES: Final[Sequence[tuple[Any, Any]]] = (
+REPLACEMENTS: Final[Sequence[tuple[Any, Any]]] = (
     (REAL_LOCK, VisibleLock),
     (threading.Lock, VisibleLock),
     (threading.RLock, threading._RLock),  # noqa: SLF001  # noqa: SLF001  # the Python version, which is built on a plain lock
@@ -174,35 +174,35 @@ DISGUISES: Final[Sequence[tuple[Any, Any]]] = (
 )
 
 
-NAMED: Final = {id(real): other for real, other in DISGUISES if real is not None}
+REPLACEMENTS_BY_ID: Final = {id(real): other for real, other in REPLACEMENTS if real is not None}
 
-MADE: Final[Mapping[type, Callable[[], Any]]] = {
+FACTORIES: Final[Mapping[type, Callable[[], Any]]] = {
     type(REAL_LOCK()): VisibleLock,
     type(threading.RLock()): threading._RLock,  # noqa: SLF001  # as above
     queue.SimpleQueue: queue._PySimpleQueue,  # type: ignore[attr-defined]  # noqa: SLF001  # as above
 }
 """For each type of existing lock or queue, the factory of its replacement."""
 
-Visible: TypeAlias = Callable[[Any], Any]
+Substitute: TypeAlias = Callable[[Any], Any]
 """Returns the replacement that controlled threads should see for a value. Most values are returned unchanged."""
 
 
-def visibly() -> Visible:
+def make_substitute() -> Substitute:
     """Return a substitution function that always maps the same object to the same replacement."""
     made: dict[int, tuple[Any, Any]] = {}  # holds the original, so that its id is not reused
 
     def substitute(value: Any) -> Any:
         if (
-            type(value) is BuiltinMethodType and type(value.__self__) in MADE
+            type(value) is BuiltinMethodType and type(value.__self__) in FACTORIES
         ):  # a condition holds its lock's bound methods
             owner = substitute(value.__self__)
             return value if owner is value.__self__ else getattr(owner, value.__name__)
-        if id(value) in NAMED:
-            return NAMED[id(value)]
-        if type(value) not in MADE or _is_in_use(value):
+        if id(value) in REPLACEMENTS_BY_ID:
+            return REPLACEMENTS_BY_ID[id(value)]
+        if type(value) not in FACTORIES or _is_in_use(value):
             return value
         if id(value) not in made:
-            made[id(value)] = value, MADE[type(value)]()
+            made[id(value)] = value, FACTORIES[type(value)]()
         return made[id(value)][1]
 
     return substitute
@@ -213,19 +213,19 @@ def _is_in_use(value: Any) -> bool:
     return not value.empty() if isinstance(value, queue.SimpleQueue) else repr(value).startswith("<locked")
 
 
-def _without_ends(hook: Callable[[Any], object], arguments: Any) -> None:
+def _ignore_system_exit(hook: Callable[[Any], object], arguments: Any) -> None:
     """Forward thread exceptions to `hook` (pytest's, for example), except the SystemExit that ends a run."""
     if arguments.exc_type is not SystemExit:
         hook(arguments)
 
 
 @contextmanager
-def disguised(substitute: Visible, modules: Iterable[ModuleType]) -> Iterator[None]:
+def patch_modules(substitute: Substitute, modules: Iterable[ModuleType]) -> Iterator[None]:
     """Patch `threading`, `queue`, `time` and `modules` to use the replacements for the duration of the block."""
     handlers = [vars(handler) for handler in (each() for each in logging._handlerList) if handler]  # type: ignore[attr-defined]  # noqa: SLF001  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
     places = [vars(module) for module in (threading, queue, time, *modules)]
     before: list[tuple[dict[str, Any], str, Any]] = [(vars(threading), "excepthook", threading.excepthook)]
-    threading.excepthook = partial(_without_ends, threading.excepthook)
+    threading.excepthook = partial(_ignore_system_exit, threading.excepthook)
     pools = logging.getLogger("concurrent.futures")
     was_disabled, pools.disabled = pools.disabled, True  # workers would log an error when the run ends
     try:

@@ -115,14 +115,14 @@ def draw(subject: Subject, rng: Rng, *, threads: int, operations: int) -> tuple[
     values = count(1)
     keys = KEYS[: 1 + rng.below(2)] if KEYED & subject.model.actions else (None,)
     drawn = [
-        of_action(subject, rng.choice(subject.actions), thread, rng.choice(keys), next(values))
+        make_operation(subject, rng.choice(subject.actions), thread, rng.choice(keys), next(values))
         for thread in range(threads)
         for _ in range(1 + rng.below(operations))
     ]
     return (*drawn, *final_reads(subject, keys, len(drawn)))
 
 
-def of_action(subject: Subject, action: str, thread: int, key: str | None, number: int) -> ThreadOperation:
+def make_operation(subject: Subject, action: str, thread: int, key: str | None, number: int) -> ThreadOperation:
     """Return an operation with the unique value for `number`. A cas expects the preceding value."""
     argument: Any = None
     if action == "cas":
@@ -148,11 +148,11 @@ def final_reads(subject: Subject, keys: tuple[str | None, ...], taken_max: int) 
                 yield from (ThreadOperation(0, action, key, last=True) for _ in range(times))
 
 
-def rehearsals(subject: Subject) -> Iterator[tuple[ThreadOperation, ...]]:
+def sequential_programs(subject: Subject) -> Iterator[tuple[ThreadOperation, ...]]:
     """Yield the single-threaded programs: every action in turn until the object is empty, then a burst of additions."""
     adds = [action for action in subject.actions if action in acknowledgements(subject.model)]
     reads = [action for action in subject.actions if action not in adds]
     keys = (KEYS[0],) if KEYED & subject.model.actions else (None,)
     for actions in ([*adds, *reads] * 2, adds * BURST):
-        program = [of_action(subject, action, 0, keys[0], at) for at, action in enumerate(actions, 1)]
+        program = [make_operation(subject, action, 0, keys[0], at) for at, action in enumerate(actions, 1)]
         yield (*program, *final_reads(subject, keys, len(program)))

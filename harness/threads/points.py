@@ -45,10 +45,10 @@ SHARED: Final = {
 OPERATORS: Final = {"=": "changes it in place", "[]": "reads an item"}
 """The BINARY_OP instructions that are switch points, by the suffix of their operator."""
 
-LOOKS_UP: Final = ("RESUME", "CALL")
+GIL_RELEASE_OPCODES: Final = ("RESUME", "CALL")
 """The prefixes of instructions after which CPython may release the GIL. It also does so at backward jumps."""
 
-HAS_GLOBAL_LOCK: Final[bool] = getattr(sys, "_is_gil_enabled", lambda: True)()
+HAS_GIL: Final[bool] = getattr(sys, "_is_gil_enabled", lambda: True)()
 
 STANDARD: Final = tuple(os.path.join(sysconfig.get_path(name), "") for name in ("stdlib", "platstdlib"))  # noqa: PTH118  # with the separator
 INSTALLED: Final = ("site-packages", "dist-packages")
@@ -91,7 +91,7 @@ class Points:
         try:
             return self._known[id(code)][1]
         except KeyError:
-            found = _shared(code) if is_own(code.co_filename) else None
+            found = _shared(code) if is_user_file(code.co_filename) else None
             self._known[id(code)] = code, found  # holds the code, so that its id is not reused
             return found
 
@@ -119,7 +119,7 @@ class Points:
         return None if frame is None else (frame.f_code, frame.f_lasti)
 
 
-def is_own(file: str) -> bool:
+def is_user_file(file: str) -> bool:
     """Return whether a file belongs to the user or to a third-party library."""
     if file.startswith("<"):
         return not file.startswith("<frozen ")  # anything else is generated or interactive code
@@ -129,10 +129,10 @@ def is_own(file: str) -> bool:
     return not _is_ours(Path(file))
 
 
-def is_own_module(name: str) -> bool:
+def is_user_module(name: str) -> bool:
     """Apply `is_user_file` to a module. A module without a file is user code unless it is in the standard library."""
     file = getattr(sys.modules.get(name), "__file__", None)
-    return is_own(file) if file else name.partition(".")[0] not in sys.stdlib_module_names
+    return is_user_file(file) if file else name.partition(".")[0] not in sys.stdlib_module_names
 
 
 def _is_ours(file: Path) -> bool:
@@ -157,7 +157,7 @@ def codes(values: Iterable[object]) -> Iterator[CodeType]:
             yield from codes(part for part in parts if isinstance(part, FunctionType))
 
 
-def within(place: Place | None) -> str:
+def format_place(place: Place | None) -> str:
     """Describe a location, as in `in transfer at bank.py:12 (with self.lock:)`."""
     return "in external code" if place is None else f"in {place[0].co_name} at {_line(place)}"
 
@@ -176,13 +176,13 @@ def _shared(code: CodeType) -> dict[int, Point]:
     looked = {each.argval for each in instructions if "BACKWARD" in each.opname}
     found, is_usual = {}, True
     for instruction in instructions:
-        is_usual = is_usual or instruction.offset in looked or not HAS_GLOBAL_LOCK
+        is_usual = is_usual or instruction.offset in looked or not HAS_GIL
         does = _does(instruction)
         if does:
             found[instruction.offset], is_usual = Point(does, is_usual), False
         if is_usual and instruction.opcode in dis.hasjrel:
             looked.add(instruction.argval)
-        is_usual = is_usual or instruction.opname.startswith(LOOKS_UP)
+        is_usual = is_usual or instruction.opname.startswith(GIL_RELEASE_OPCODES)
     return found
 
 

@@ -13,22 +13,22 @@ from typing import Any, Final
 from ...histories.errors import UsageError
 from ...specs.model import Model, model_name
 from ..modules import fetch, model_of
-from .execution import described
-from .locks import disguised, visibly
+from .execution import format_error
+from .locks import make_substitute, patch_modules
 from .plan import StressPlan
-from .points import Points, is_own_module
+from .points import Points, is_user_module
 from .scheduler import Scheduler
-from .subject import Invoke, subject
-from .surroundings import Surroundings
+from .shared_state import SharedState
+from .subject import Invoke, make_subject
 from .testbed import Testbed
 from .thread import Thread
-from .tracing import monitored
+from .tracing import monitor_threads
 
 LIBRARIES: Final = tuple(sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib"))
 
 
 @contextmanager
-def prepared(
+def prepare_testbed(
     factory: Any, model: Model[Any] | str, calls: Mapping[str, str], invoke: Invoke | str | None
 ) -> Iterator[Testbed]:
     """Yield a testbed for the object. The arguments are those of `campaign.stress`.
@@ -46,24 +46,24 @@ def prepared(
         calls=dict(calls),
         invoke="" if invoke is None else source_of(invoke),
     )
-    points, substitute = Points(), visibly()
-    own = [module for name, module in sorted(sys.modules.items()) if is_own_module(name)]
-    surroundings = Surroundings(substitute)
-    with monitored(points), disguised(substitute, [*own, pools]), surroundings.borrowed():
+    points, substitute = Points(), make_substitute()
+    own = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
+    surroundings = SharedState(substitute)
+    with monitor_threads(points), patch_modules(substitute, [*own, pools]), surroundings.borrowed():
         surroundings.reach(given, performs)
-        instance, other = _made(make, points), _made(make, points)
+        instance, other = _create_instance(make, points), _create_instance(make, points)
         surroundings.restore()
         surroundings.reach(type(instance), instance if other is instance else None)
         points.look_into(instance)
         yield Testbed(
-            subject=subject(make, instance, resolved_model, calls, performs),
+            subject=make_subject(make, instance, resolved_model, calls, performs),
             points=points,
             blank=blank,
             surroundings=surroundings,
         )
 
 
-def _made(make: Callable[[], Any], points: Points) -> Any:
+def _create_instance(make: Callable[[], Any], points: Points) -> Any:
     """Create an instance for inspection. Any threads that it starts are stopped immediately, as after a run."""
     instances: list[Any] = []
     problems: list[BaseException] = []
@@ -80,7 +80,7 @@ def _made(make: Callable[[], Any], points: Points) -> Any:
     finally:
         scheduler.close()
     if problems:
-        raise UsageError(f"cannot create the object: {described(problems[0])}") from problems[0]
+        raise UsageError(f"cannot create the object: {format_error(problems[0])}") from problems[0]
     if not instances:
         raise UsageError(f"cannot create the object: {'; '.join(each.words for each in scheduler.stuck)}")
     return instances[0]

@@ -14,17 +14,17 @@ from typing import Final
 
 from .locks import REAL_LOCK
 from .plan import Script, Switch
-from .points import Place, Points, within
-from .thread import Stuck, Thread, stuck
+from .points import Place, Points, format_place
+from .thread import Stuck, Thread, describe_stuck
 
 POLL_S: Final = 0.02
-PATIENCE: Final = 3
+BLOCKED_POLLS: Final = 3
 """The number of polls without progress after which the running thread counts as blocked outside the scheduler."""
 
 HANG_POLLS: Final = 100
 """The number of polls without progress in any thread after which the object counts as hanging."""
 
-ROUND: Final = 1_000
+YIELD_STEPS: Final = 1_000
 """A thread yields after this many switch points in one operation, because it may be spinning on another thread."""
 
 STEPS_MAX: Final = 20_000
@@ -78,7 +78,7 @@ class Scheduler:
         if self._is_stuck:
             frames = sys._current_frames()  # noqa: SLF001  # as above
             living = [thread for thread in (*self._users, *self._own) if not thread.is_done]
-            found = [(thread, stuck(thread, frames.get(thread.identity), self.points)) for thread in living]
+            found = [(thread, describe_stuck(thread, frames.get(thread.identity), self.points)) for thread in living]
             self.stuck = [each for thread, each in found if thread.number >= 0 or each.is_locked_out]
 
     def adopt(self, function: Callable[[], object]) -> Thread:
@@ -122,7 +122,7 @@ class Scheduler:
             with self._guard:
                 self._give_turn(other)
             thread.await_turn()
-        elif thread.step % ROUND == 0:
+        elif thread.step % YIELD_STEPS == 0:
             self.leave(thread)
 
     def leave(self, thread: Thread) -> None:
@@ -205,14 +205,14 @@ class Scheduler:
             now = [moves, *waiting]
             quiet, before = quiet + 1 if now == before and "" not in waiting else 0, now
             with self._guard:
-                if moves == self._moves and (quiet >= PATIENCE or self._running is None):
+                if moves == self._moves and (quiet >= BLOCKED_POLLS or self._running is None):
                     self._bypass(is_hanging=quiet >= HANG_POLLS)
 
     def _bypass(self, *, is_hanging: bool) -> None:
         away = self._running
         if away is not None:
             away.is_away = True
-            self.away = within(self.points.innermost(sys._current_frames().get(away.identity)))  # noqa: SLF001  # as above
+            self.away = format_place(self.points.innermost(sys._current_frames().get(away.identity)))  # noqa: SLF001  # as above
             self._dispatch(away)
         elif is_hanging:
             self._stop()

@@ -35,7 +35,7 @@ METHODS: Final[Mapping[str, tuple[str, ...]]] = {
 
 
 @dataclass(frozen=True)
-class Way:
+class MethodBinding:
     """The method that performs an action, and its number of arguments. An arity of -1 means an attribute."""
 
     name: str
@@ -101,7 +101,7 @@ class Subject:
             ) from error
 
 
-def subject(
+def make_subject(
     make: Callable[[], Any], instance: Any, model: Model[Any], calls: Mapping[str, str], invoke: Invoke | None
 ) -> Subject:
     """Return the subject, with a method for each action that the object supports.
@@ -122,7 +122,7 @@ def subject(
     name = instance.__name__ if isinstance(instance, ModuleType) else type(instance).__name__
     if invoke is not None:
         return Subject(make=make, model=model, actions=tuple(sorted(model.actions)), perform=invoke, name=name)
-    bindings = {action: _way(instance, action, calls.get(action)) for action in sorted(model.actions)}
+    bindings = {action: _bind(instance, action, calls.get(action)) for action in sorted(model.actions)}
     found = {action: binding for action, binding in bindings.items() if binding is not None}
     _require(instance, model, found)
     return Subject(
@@ -140,7 +140,7 @@ def subject(
     )
 
 
-def _way(instance: Any, action: str, named: str | None) -> Way | None:
+def _bind(instance: Any, action: str, named: str | None) -> MethodBinding | None:
     names = (action, *METHODS.get(action, ())) if named is None else (named,)
     name = next((name for name in names if hasattr(instance, name)), None)
     if name is None:
@@ -149,15 +149,15 @@ def _way(instance: Any, action: str, named: str | None) -> Way | None:
         return None
     method = getattr(instance, name)
     if not callable(method):
-        return Way(name, -1)
+        return MethodBinding(name, -1)
     try:
         parameters = inspect.signature(method).parameters.values()
     except ValueError:  # a method written in C may have no signature
-        return Way(name, 3)
+        return MethodBinding(name, 3)
     kinds = [parameter.kind for parameter in parameters]
     if inspect.Parameter.VAR_POSITIONAL in kinds:
-        return Way(name, 3)
-    return Way(name, sum(kind is not inspect.Parameter.KEYWORD_ONLY for kind in kinds))
+        return MethodBinding(name, 3)
+    return MethodBinding(name, sum(kind is not inspect.Parameter.KEYWORD_ONLY for kind in kinds))
 
 
 def _is_in_c(method: Any) -> bool:

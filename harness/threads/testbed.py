@@ -12,23 +12,23 @@ from msgspec.structs import replace
 from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import UsageError
 from ...histories.event import Event, Kind, Missing
-from .execution import Raised, StressRun, described, execute
-from .plan import Script, StressPlan, Switch, ThreadOperation, rehearsals, script_of, thread_name
+from .execution import Raised, StressRun, execute, format_error
+from .plan import Script, StressPlan, Switch, ThreadOperation, script_of, sequential_programs, thread_name
 from .points import Points
 from .scheduler import Scheduler
+from .shared_state import SharedState
 from .shrink import minimal
 from .subject import Subject
-from .surroundings import Surroundings
 from .verdicts import check
 
-MISTAKES: Final = (TypeError, AttributeError, NameError, ImportError, NotImplementedError)
+CALL_ERRORS: Final = (TypeError, AttributeError, NameError, ImportError, NotImplementedError)
 """Exceptions that indicate a wrong call, and are never a valid result of the object."""
 
 REPLAYS: Final = 3
 """The number of attempts to reproduce a shrunk failure."""
 
 
-class JudgedRun(NamedTuple):
+class CheckedRun(NamedTuple):
     """A run and its verdict.
 
     Attributes:
@@ -56,14 +56,14 @@ class Testbed:
     subject: Subject
     points: Points
     blank: StressPlan
-    surroundings: Surroundings
+    surroundings: SharedState
 
-    def run(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> JudgedRun:
+    def run(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> CheckedRun:
         """Run the operations and check the history. `is_usual` is passed to the scheduler."""
         execution = self._execute(operations, script, is_usual=is_usual)
         verdict = check(execution, self.subject.model, self.wait_alone)
         plan = replace(self.blank, operations=tuple(operations), switches=tuple(execution.switches))
-        return JudgedRun(plan, execution, verdict)
+        return CheckedRun(plan, execution, verdict)
 
     def _execute(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> StressRun:
         self.surroundings.restore()
@@ -76,13 +76,13 @@ class Testbed:
         execution = self._execute(program, lambda *_: None)
         return len(execution.stuck) == len(waiting)
 
-    def rehearse(self) -> JudgedRun:
+    def rehearse(self) -> CheckedRun:
         """Run the object in a single thread to learn its expected exceptions. Return the failing run, or the last one.
 
         Raises:
             UsageError: One action never works although others do, or instances share state.
         """
-        first, *others = rehearsals(self.subject)
+        first, *others = sequential_programs(self.subject)
         checked = self._rehearsed(first)
         if isinstance(checked.verdict, Refuted):
             return checked
@@ -97,7 +97,7 @@ class Testbed:
                 break
         return checked
 
-    def _rehearsed(self, program: Sequence[ThreadOperation]) -> JudgedRun:
+    def _rehearsed(self, program: Sequence[ThreadOperation]) -> CheckedRun:
         mistakes: list[Raised] = []
         while True:
             checked = self.run(program, lambda _operation, _step, _threads: None)
@@ -106,7 +106,7 @@ class Testbed:
             )
             raised = next(iter(checked.execution.raised), None)
             if raised is not None and isinstance(raised.error, Exception):
-                mistakes += [raised] if isinstance(raised.error, MISTAKES) else []
+                mistakes += [raised] if isinstance(raised.error, CALL_ERRORS) else []
                 self.subject.refusals.setdefault(raised.asked.action, []).append(type(raised.error))
                 continue
             wrong = raised or next(iter(mistakes), None)
@@ -114,15 +114,15 @@ class Testbed:
                 return checked
             raise UsageError(
                 f"{wrong.asked.action} does not work, even in a single thread: "
-                f"{described(wrong.error)}{wrong.where}. Name another method with --call, or adapt it with --invoke"
+                f"{format_error(wrong.error)}{wrong.where}. Name another method with --call, or adapt it with --invoke"
             ) from wrong.error
 
-    def shrink(self, checked: JudgedRun) -> JudgedRun:
+    def shrink(self, checked: CheckedRun) -> CheckedRun:
         """Return the shrunk failure, or the original one with a note if its schedule does not reproduce it."""
         assert isinstance(checked.verdict, Refuted), "there is no failure to shrink"
         kind, is_usual = checked.verdict.anomaly.kind, self.is_usual(checked)
 
-        def again(plan: StressPlan) -> JudgedRun:
+        def again(plan: StressPlan) -> CheckedRun:
             return self.run(plan.operations, script_of(plan.switches), is_usual=is_usual)
 
         def fails(plan: StressPlan) -> bool:
@@ -135,7 +135,7 @@ class Testbed:
             if isinstance(shown.verdict, Refuted) and shown.verdict.anomaly.kind == kind:
                 return shown
         note = "its schedule does not reproduce it: the object's behavior depends on more than the thread schedule"
-        return noted(checked, note)
+        return with_note(checked, note)
 
     def survey(self, plan: StressPlan) -> list[tuple[int, int]]:
         """Return the switch points, as (operation, step), that the plan passes when it runs without switches."""
@@ -143,11 +143,11 @@ class Testbed:
         self.run(plan.operations, lambda operation, step, _threads: found.append((operation, step)))
         return found
 
-    def is_usual(self, checked: JudgedRun) -> bool:
+    def is_usual(self, checked: CheckedRun) -> bool:
         """Return whether this interpreter can make all of the run's switches by itself."""
         return all(place is None or self.points.at(place).is_usual for place in checked.execution.places)
 
-    def told(self, checked: JudgedRun) -> JudgedRun:
+    def told(self, checked: CheckedRun) -> CheckedRun:
         """Append the thread schedule to the explanation of a failure."""
         if not isinstance(checked.verdict, Refuted):
             return checked
@@ -166,7 +166,7 @@ def _again(event: Event, *, thread: int, last: bool = False) -> ThreadOperation:
     )
 
 
-def noted(checked: JudgedRun, note: str) -> JudgedRun:
+def with_note(checked: CheckedRun, note: str) -> CheckedRun:
     """Return the failure with a note added."""
     assert isinstance(checked.verdict, Refuted), "only a failure can have a note"
     return checked._replace(verdict=dataclasses.replace(checked.verdict, notes=(*checked.verdict.notes, note)))

@@ -12,13 +12,13 @@ from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
 from .locks import REAL_LOCK, SKIPPED, WAITERS, Begin, VisibleLock, launch
 from .plan import thread_name
-from .points import Place, Point, Points, within
-from .tracing import told_of_calls
+from .points import Place, Point, Points, format_place
+from .tracing import trace_thread
 
-BETWEEN: Final = 1 << 30
+NO_OPERATION: Final = 1 << 30
 """The operation number of a thread that has not started an operation."""
 
-GRACE: Final = 1_000
+EXIT_STEPS_MAX: Final = 1_000
 """The number of switch points that a thread may pass while exiting. After that, SystemExit is raised again."""
 
 
@@ -61,7 +61,7 @@ class Thread:
     def __init__(self, number: int, scheduler: Switcher, body: Callable[[Thread], None]) -> None:
         self.number, self._scheduler, self._body = number, scheduler, body
         self.identity = self._native = 0
-        self.operation, self.step = number if number < 0 else BETWEEN, 0
+        self.operation, self.step = number if number < 0 else NO_OPERATION, 0
         self.lock: VisibleLock | None = None
         self.patience_s: float | None = None
         self.is_done = self.is_away = self._is_watched = False
@@ -148,7 +148,7 @@ class Thread:
 
     def end(self) -> NoReturn:
         """Exit the thread because the run is over. Its cleanup code runs without being switched."""
-        self._grace = GRACE
+        self._grace = EXIT_STEPS_MAX
         raise SystemExit
 
     def join(self, timeout_s: float) -> bool:
@@ -180,7 +180,7 @@ class Thread:
         """Enable switch points for the duration of the block."""
         self._is_watched = True
         try:
-            with told_of_calls(self, self._scheduler.points):
+            with trace_thread(self, self._scheduler.points):
                 yield
         finally:
             self._is_watched = False
@@ -206,9 +206,9 @@ class Stuck(NamedTuple):
     is_unseen: bool = False
 
 
-def stuck(thread: Thread, frame: FrameType | None, points: Points) -> Stuck:
+def describe_stuck(thread: Thread, frame: FrameType | None, points: Points) -> Stuck:
     """Describe what the thread, currently in `frame`, is waiting for."""
-    where = within(points.innermost(frame))
+    where = format_place(points.innermost(frame))
     if thread.is_away:
         return Stuck(f"{thread} waits {where} for something outside the scheduler's control", is_unseen=True)
     if thread.lock is None:
@@ -227,7 +227,7 @@ def _taken(lock: VisibleLock, waiter: Thread) -> str:
     if lock.taken is None:
         return "a lock that is taken"
     holder, place = lock.taken
-    where = within(place)
+    where = format_place(place)
     if holder is waiter:
         return f"a lock that it took itself {where}"
     return f"a lock that {holder} took {where}" + (", and never released" if holder.is_done else "")

@@ -21,7 +21,7 @@ TOOL: Final = 4
 
 
 @contextmanager
-def told_of_calls(thread: Waiter, points: Points) -> Iterator[None]:
+def trace_thread(thread: Waiter, points: Points) -> Iterator[None]:
     """Trace the current thread during the block. Does nothing on Python 3.12 and later; see `monitor_threads`."""
     if sys.version_info >= (3, 12):
         yield
@@ -48,7 +48,7 @@ def told_of_calls(thread: Waiter, points: Points) -> Iterator[None]:
 
 
 @contextmanager
-def monitored(points: Points) -> Iterator[None]:
+def monitor_threads(points: Points) -> Iterator[None]:
     """Trace all controlled threads during the block. Does nothing on Python 3.11; see `trace_thread`."""
     if sys.version_info < (3, 12):
         yield

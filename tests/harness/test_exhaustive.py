@@ -15,10 +15,10 @@ from upheld import Anomaly, Budget, Message, NondeterministicRun, Refuted, Syste
 from upheld.checkers.runs.monitor import SafetyProperty
 from upheld.claims.exhaustive.scoping import scoped
 from upheld.claims.registry import open_registry
-from upheld.harness.exhaustive.covering import ANYBODY, FEW, Covering
+from upheld.harness.exhaustive.covering import ANY_ACTOR, LINEAR_SCAN_MAX, Covering
 from upheld.harness.exhaustive.observer import Halt
 from upheld.harness.exhaustive.observers import observers_of
-from upheld.harness.exhaustive.replay import UntimedWorld, evidence_of, run_schedule
+from upheld.harness.exhaustive.replay import UntimedCluster, evidence_of, run_schedule
 from upheld.harness.exhaustive.schedule import Move, ScheduleBounds, ScheduledPlan
 from upheld.harness.exhaustive.search import SearchOptions, search
 from upheld.harness.exhaustive.snapshot import snapshot
@@ -102,7 +102,7 @@ def all_traces(node, bounds):
             or sum(move.stays for move in schedule) > bounds.duplicates
         ):
             continue
-        world = UntimedWorld(PLAN, system_of(node).variant("reference"))
+        world = UntimedCluster(PLAN, system_of(node).variant("reference"))
         assert all(map(world.take, schedule))
         if schedule and not schedule[-1].crash_in_sync:
             syncs = range(1, world.reactions[-1].syncs + 1)
@@ -163,7 +163,7 @@ def test_an_observer_halts_at_the_step_at_which_its_checker_first_refutes(system
     asked, luck, halts = ours(system, mutant), Random(1), 0
     observers = {claim.id: observers_of(claim.by.judge, asked.plan)[0] for claim in asked.claims}
     for _ in range(15):
-        world = UntimedWorld(asked.plan, asked.system.variant("reference", [mutant]))
+        world = UntimedCluster(asked.plan, asked.system.variant("reference", [mutant]))
         for _ in range(30):
             moves = possible(world)
             world.take(luck.choices(moves, [{"crash": 1, "fire": 4}.get(move.do, 20) for move in moves])[0])
@@ -185,8 +185,8 @@ def test_the_index_of_many_states_covers_what_comparing_them_all_does():
     for _ in range(500):
         bag, left = luck.getrandbits(14), (luck.randrange(3),)
         is_covered = any(bag | other == other and more >= left for other, more, _ in covering)
-        assert covering.admit((bag, left, ANYBODY)) != is_covered
-    assert len(covering) > 2 * FEW
+        assert covering.admit((bag, left, ANY_ACTOR)) != is_covered
+    assert len(covering) > 2 * LINEAR_SCAN_MAX
 
 
 class SecondRangFirst(SafetyProperty):
@@ -237,7 +237,7 @@ def test_a_crash_in_a_sync_loses_the_write_and_not_what_was_sent_before():
 def test_a_client_that_gives_up_goes_on_as_another_process_and_gets_no_old_answer():
     asked = ours("transactions")
     plan = replace(asked.plan, operations=asked.plan.operations[:1] * 2)
-    world = UntimedWorld(plan, asked.system.variant("reference"))
+    world = UntimedCluster(plan, asked.system.variant("reference"))
     (invoke,) = world.actors["c0"].moves()
     steps = [invoke, Move("deliver", "n1", "c0", "begin"), Move("give-up", "c0"), replace(invoke, at="c0.2")]
     run, skipped = run_schedule(replace(plan, schedule=(*steps, Move("deliver", "c0", "n1", "begun"))), asked.system)

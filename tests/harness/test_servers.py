@@ -13,8 +13,8 @@ from probing import KV, MS, PROBE, eventually, is_there, say
 from upheld import Fault, Kind, Plan, Refuted, Undecided, Upheld, UsageError, cluster, read_history
 from upheld.harness.faults import FAULTS
 from upheld.harness.plan import Phases
-from upheld.harness.servers.drawing import NAMED, draw_faults
 from upheld.harness.servers.faults import ACTIONS
+from upheld.harness.servers.generation import NAMED, draw_faults
 
 BRIEFLY = {"seconds": 0.5, "settle": 0, "timeout": 30, "actions": ["get", "put"]}
 

@@ -12,8 +12,8 @@ import pytest
 from probing import EXAMPLES, KV, MS, eventually, has_recorded, signal_and_see_all_end
 
 from upheld import Fault, check_linearizability, parse, read_history
-from upheld.harness.servers.run import DoneFault
-from upheld.harness.servers.story import story_with_faults
+from upheld.harness.servers.explain import explain_with_faults
+from upheld.harness.servers.run import InjectedFault
 
 LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", "--nodes", "2"]
 
@@ -54,12 +54,14 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
         "1 invoke get x: time=9000000000 node=n2\n1 ok get x: null time=9001000000 node=n2"
     )
     faults = [
-        DoneFault(Fault(fault="pause", nodes=("n2",)), 100 * MS, 500 * MS, fired=True),
-        DoneFault(Fault(fault="partition", sides=(("n1",), ("n2",)), one_way=True), 1_000 * MS, 4_000 * MS, fired=True),
-        DoneFault(Fault(fault="crash", nodes=("n1",)), 5_000 * MS, 6_000 * MS, fired=True),
+        InjectedFault(Fault(fault="pause", nodes=("n2",)), 100 * MS, 500 * MS, fired=True),
+        InjectedFault(
+            Fault(fault="partition", sides=(("n1",), ("n2",)), one_way=True), 1_000 * MS, 4_000 * MS, fired=True
+        ),
+        InjectedFault(Fault(fault="crash", nodes=("n1",)), 5_000 * MS, 6_000 * MS, fired=True),
     ]
     verdict = check_linearizability(history, "kv")
-    verdict = replace(verdict, anomaly=replace(verdict.anomaly, story=story_with_faults(verdict.anomaly, faults)))
+    verdict = replace(verdict, anomaly=replace(verdict.anomaly, story=explain_with_faults(verdict.anomaly, faults)))
     monkeypatch.setattr(sys.modules["upheld.cli.live"], "_run", lambda *_: (verdict, Path("runs/live/1")))
     monkeypatch.setattr("upheld.cli.output.UNLIMITED", width)
     result = upheld(*LIVE)

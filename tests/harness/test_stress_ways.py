@@ -12,7 +12,7 @@ import pytest
 
 from upheld.checkers.verdict import Refuted
 from upheld.harness.threads import stress
-from upheld.harness.threads.points import is_own
+from upheld.harness.threads.points import is_user_file
 
 ways = import_module("ways")
 
@@ -38,6 +38,6 @@ def test_only_the_standard_library_and_upheld_are_left_alone() -> None:
         "<string>",
         __file__,
     ):
-        assert is_own(own)
+        assert is_user_file(own)
     for other in (f"{standard}/queue.py", "<frozen os>", sys.modules["upheld.harness.threads"].__file__):
-        assert not is_own(str(other))
+        assert not is_user_file(str(other))

@@ -14,15 +14,15 @@ from ....impl.node import Key
 from ...plan import Fault
 from ...randomness import SeededRng, stream
 from ..cluster import Action
-from ..disk import DiskAsSeen
+from ..disk import DiskView
 from ..machine import Machine, Undo
-from .nodes import to_each
+from .nodes import for_each_target
 
 
-class Acting:
+class DiskWrapper:
     """The base class of disk wrappers. It forwards every call."""
 
-    def __init__(self, machine: Machine, fault: Fault, rng: SeededRng, disk: DiskAsSeen) -> None:
+    def __init__(self, machine: Machine, fault: Fault, rng: SeededRng, disk: DiskView) -> None:
         self.machine, self.fault, self.rng, self.disk = machine, fault, rng, disk
 
     @property
@@ -39,7 +39,7 @@ class Acting:
         self.disk.flush()
 
 
-class Slow(Acting):
+class SlowDisk(DiskWrapper):
     """A disk whose syncs take `amount_ns` longer."""
 
     @property
@@ -48,14 +48,14 @@ class Slow(Acting):
         return self.disk.sync_ns + self.fault.amount_ns
 
 
-class Full(Acting):
+class FullDisk(DiskWrapper):
     """A full disk: any write stops the node."""
 
     def store(self, key: Key, value: Any, /) -> None:  # noqa: ARG002  # noqa: ARG002  # the write is lost
         self.machine.stop(self.fault.fault)
 
 
-class Failing(Acting):
+class FailingDisk(DiskWrapper):
     """A disk whose syncs fail with probability `rate`. A failure loses the unsynced writes and stops the node."""
 
     def flush(self) -> None:
@@ -66,24 +66,26 @@ class Failing(Acting):
             self.disk.flush()
 
 
-def _seen_as(kind: type[Acting]) -> Action:
+def _wrap_disks(kind: type[DiskWrapper]) -> Action:
     """Return an action that wraps the targets' disks with `kind` until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
-        return _recovering(machine, fault, machine.change_disk(partial(kind, machine, fault, _luck(machine, fault))))
+        return _recovering(
+            machine, fault, machine.change_disk(partial(kind, machine, fault, _fault_rng(machine, fault)))
+        )
 
-    return to_each(begin)
+    return for_each_target(begin)
 
 
 def _at_start(do: Callable[[Machine, Fault, SeededRng], object]) -> Action:
     """Return an action that calls `do` on each start of a target until the fault ends."""
 
     def begin(machine: Machine, fault: Fault) -> Undo:
-        hook = partial(do, machine, fault, _luck(machine, fault))
+        hook = partial(do, machine, fault, _fault_rng(machine, fault))
         machine.at_start.append(hook)
         return _recovering(machine, fault, partial(machine.at_start.remove, hook))
 
-    return to_each(begin)
+    return for_each_target(begin)
 
 
 def _recovering(machine: Machine, fault: Fault, undo: Undo) -> Undo:
@@ -96,7 +98,7 @@ def _recovering(machine: Machine, fault: Fault, undo: Undo) -> Undo:
     return undone
 
 
-def _luck(machine: Machine, fault: Fault) -> SeededRng:
+def _fault_rng(machine: Machine, fault: Fault) -> SeededRng:
     """Return a separate random stream for this fault and disk, so that other faults do not shift its draws."""
     kernel = machine.kernel
     return SeededRng(stream(kernel.plan.seed, fault.fault, f"{machine.name}@{kernel.now}"))
@@ -108,10 +110,10 @@ def _rot(machine: Machine, fault: Fault, rng: SeededRng) -> None:
 
 
 ACTIONS: Final[Mapping[str, Action]] = {
-    "torn": to_each(lambda machine, _: machine.tear()),
-    "fsync-error": _seen_as(Failing),
-    "disk-full": _seen_as(Full),
-    "disk-slow": _seen_as(Slow),
+    "torn": for_each_target(lambda machine, _: machine.tear()),
+    "fsync-error": _wrap_disks(FailingDisk),
+    "disk-full": _wrap_disks(FullDisk),
+    "disk-slow": _wrap_disks(SlowDisk),
     "read-error": _at_start(lambda machine, fault, _: machine.stop(fault.fault)),
     "rot": _at_start(_rot),
 }

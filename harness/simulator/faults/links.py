@@ -9,7 +9,7 @@ from ...plan import Fault
 from ..cluster import Action, Cluster
 from ..machine import Undo
 from ..routes import Rule
-from ..rules import Delaying, Duplication, HeavyTail, Jam, Loss, PartitionRule, Slowdown
+from ..rules import Duplication, HeavyTail, HoldingPartition, Loss, PartitionRule, SlowPartition, UniformDelay
 from ..traffic import Bandwidth, QueueLimit, Reordering
 
 
@@ -20,16 +20,16 @@ def _begin(cluster: Cluster, fault: Fault) -> Undo:
 def _cut(cluster: Cluster, fault: Fault) -> Rule:
     match fault.mode:
         case "hold":
-            return Jam(fault, cluster.machines, cluster.network.decide)
+            return HoldingPartition(fault, cluster.machines, cluster.network.decide)
         case "slow":
-            return Slowdown(fault, cluster.machines)
+            return SlowPartition(fault, cluster.machines)
     return PartitionRule(fault, cluster.machines)
 
 
 RULES: Final[Mapping[str, Callable[[Cluster, Fault], Rule]]] = {
     "loss": lambda _, fault: Loss(fault),
     "duplication": lambda _, fault: Duplication(fault),
-    "delay": lambda _, fault: Delaying(fault),
+    "delay": lambda _, fault: UniformDelay(fault),
     "reordering": lambda cluster, fault: Reordering(fault, cluster.kernel, cluster.network.deliver),
     "heavy-tail": lambda _, fault: HeavyTail(fault),
     "bandwidth": lambda cluster, fault: Bandwidth(fault, cluster.kernel, cluster.network.go_on),

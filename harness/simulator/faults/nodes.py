@@ -12,7 +12,7 @@ from ..cluster import Action, Cluster
 from ..machine import Machine, Undo
 
 
-def to_each(do: Callable[[Machine, Fault], Undo]) -> Action:
+def for_each_target(do: Callable[[Machine, Fault], Undo]) -> Action:
     """Return an action that applies `do` to each target machine, and undoes it in the same order."""
 
     def action(cluster: Cluster, fault: Fault) -> Undo:
@@ -75,22 +75,22 @@ def _strobe(machine: Machine, fault: Fault) -> Undo:
     return machine.clock.put_off(fault.fault, off)
 
 
-def _put_off(machine: Machine, fault: Fault) -> Undo:
+def _offset_clock(machine: Machine, fault: Fault) -> Undo:
     return machine.clock.put_off(fault.fault, lambda _: fault.amount_ns)
 
 
 def _step(machine: Machine, fault: Fault) -> Undo:
-    _put_off(machine, fault)
+    _offset_clock(machine, fault)
     return lambda: None
 
 
 ACTIONS: Final[Mapping[str, Action]] = {
-    "crash": to_each(_crash),
+    "crash": for_each_target(_crash),
     "crash-loop": _crash_loop,
-    "pause": to_each(lambda machine, _: machine.pause()),
-    "slow-node": to_each(lambda machine, fault: machine.slow_down(fault.amount_ns)),
-    "clock-offset": to_each(_put_off),
-    "clock-drift": to_each(lambda machine, fault: machine.let_drift(max(1, round(fault.rate * MILLION)))),
-    "clock-step": to_each(_step),
-    "clock-strobe": to_each(_strobe),
+    "pause": for_each_target(lambda machine, _: machine.pause()),
+    "slow-node": for_each_target(lambda machine, fault: machine.slow_down(fault.amount_ns)),
+    "clock-offset": for_each_target(_offset_clock),
+    "clock-drift": for_each_target(lambda machine, fault: machine.let_drift(max(1, round(fault.rate * MILLION)))),
+    "clock-step": for_each_target(_step),
+    "clock-strobe": for_each_target(_strobe),
 }

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.programs.preloaded import library
+from upheld.harness.programs.preload_time import library
 
 NODES = Path(__file__).parent / "nodes"
 INTERPRETERS = {".py": [sys.executable, "-S"], ".js": ["node"], ".rb": ["ruby", "--disable-gems"]}

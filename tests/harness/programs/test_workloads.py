@@ -8,7 +8,7 @@ import pytest
 
 from upheld import read_history
 from upheld.harness.maelstrom.services import SeqKv
-from upheld.harness.maelstrom.topologies import neighbours
+from upheld.harness.maelstrom.topologies import neighbors
 from upheld.harness.maelstrom.workloads import WORKLOADS
 from upheld.harness.randomness import SeededRng, stream
 from upheld.impl.node import Context
@@ -101,4 +101,4 @@ def test_a_request_may_be_passed_on_in_the_name_of_its_client(maelstrom, script)
     ],
 )
 def test_neighbours(topology, expected):
-    assert " ".join(map("".join, neighbours(topology, "abcde").values())) == expected
+    assert " ".join(map("".join, neighbors(topology, "abcde").values())) == expected

@@ -18,7 +18,7 @@ from .clock import MILLION, NodeClock
 from .disk import SCALARS
 from .messages import CHECKED, require_immutable
 from .network import Network
-from .routes import DELAY_BITS, Route, Station
+from .routes import DELAY_BITS, Endpoint, Route
 
 NEVER: Final = -1
 
@@ -40,7 +40,7 @@ class Timer:
         self.due = self.sequence = self.entry = self.entry_due = NEVER
 
 
-class Life:
+class Incarnation:
     """The base class of node, client and service incarnations.
 
     Attributes:
@@ -51,7 +51,7 @@ class Life:
     """
 
     def __init__(
-        self, network: Network, station: Station, address: str, clock: NodeClock, failed: Callable[[Exception], None]
+        self, network: Network, station: Endpoint, address: str, clock: NodeClock, failed: Callable[[Exception], None]
     ) -> None:
         self.kernel, self.address, self.clock, self.failed = network.kernel, address, clock, failed
         self.alive, self.busy = True, False

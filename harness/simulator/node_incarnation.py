@@ -12,17 +12,17 @@ from typing import Any, Final
 from ...histories.values import Value
 from ...impl.node import Key, Message, NodeId
 from .clock import NodeClock
-from .disk import DiskAsSeen
-from .life import NEVER, Life
+from .disk import DiskView
+from .incarnation import NEVER, Incarnation
 from .network import Network
-from .routes import Station
+from .routes import Endpoint
 
 INPUTS: Final = {"message": "receive", "timer": "ring"}
 EFFECTS: Final = ("send", "set_timer", "cancel_timer", "store", "erase", "sync", "note")
 """The events that can be counted: inputs, with the methods that handle them, and effects."""
 
 
-class NodeLife(Life):
+class NodeIncarnation(Incarnation):
     """A node from one start to the next crash.
 
     Attributes:
@@ -33,9 +33,9 @@ class NodeLife(Life):
     def __init__(
         self,
         network: Network,
-        station: Station,
+        station: Endpoint,
         clock: NodeClock,
-        disk: DiskAsSeen,
+        disk: DiskView,
         failed: Callable[[Exception], None],
     ) -> None:
         super().__init__(network, station, station.address, clock, failed)
@@ -122,36 +122,36 @@ class NodeLife(Life):
                     self._enter(timer)
 
 
-class Slowed:
+class SlowedCode:
     """Wraps a node's code on a slow machine. The node stays busy for a while after each input."""
 
     def __init__(self, code: Any) -> None:
         self._code = code
 
-    def on_start(self, life: NodeLife, /) -> None:
+    def on_start(self, life: NodeIncarnation, /) -> None:
         self._code.on_start(life)
         self._work(life)
 
-    def on_message(self, sender: NodeId, message: Message, life: NodeLife, /) -> None:
+    def on_message(self, sender: NodeId, message: Message, life: NodeIncarnation, /) -> None:
         self._code.on_message(sender, message, life)
         self._work(life)
 
-    def on_timer(self, name: str, life: NodeLife, /) -> None:
+    def on_timer(self, name: str, life: NodeIncarnation, /) -> None:
         self._code.on_timer(name, life)
         self._work(life)
 
     @staticmethod
-    def _work(life: NodeLife) -> None:
+    def _work(life: NodeIncarnation) -> None:
         if life.work_ns:
             life.hold()
             life.kernel.at(life.kernel.now + life.work_ns, _done, life)
 
 
-def _done(life: NodeLife, _: None) -> None:
+def _done(life: NodeIncarnation, _: None) -> None:
     life.release("slow-node")
 
 
-class Tally:
+class EventCounter:
     """Counts the occurrences of an event, and runs callbacks at given counts."""
 
     def __init__(self) -> None:
@@ -169,7 +169,7 @@ class Tally:
             act(node)
 
 
-def count(life: NodeLife, event: str, on_event: Callable[[], None]) -> None:
+def count_events(life: NodeIncarnation, event: str, on_event: Callable[[], None]) -> None:
     """Call `on_event` on each `event` in an incarnation: an effect, `message`, `timer`, or `note:` and a kind.
 
     An effect is counted after it is carried out, and an input before it is handled. Deferred effects and inputs are

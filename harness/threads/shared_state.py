@@ -16,10 +16,10 @@ from threading import Semaphore
 from types import CellType, FunctionType, MappingProxyType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any, Final, TypeAlias
 
-from .locks import Visible, VisibleLock
-from .points import codes, is_own, is_own_module
+from .locks import Substitute, VisibleLock
+from .points import codes, is_user_file, is_user_module
 
-THINGS_MAX: Final = 2_000
+OBJECTS_MAX: Final = 2_000
 """The maximum number of objects to visit. The traversal is breadth-first, so nearer objects come first."""
 
 ELEMENTS_MAX: Final = 10_000
@@ -41,14 +41,14 @@ Read: TypeAlias = Callable[[], Contents]
 Write: TypeAlias = Callable[[Contents], None]
 
 
-class Surroundings:
+class SharedState:
     """The state that is reachable from an object's factory and methods, but is not created with the object.
 
     Args:
         substitute: Returns the replacement that controlled threads should see for a value.
     """
 
-    def __init__(self, substitute: Visible) -> None:
+    def __init__(self, substitute: Substitute) -> None:
         self._substitute = substitute
         self._seen: dict[int, object] = {}  # holds the objects, so that their ids are not reused
         self._next: deque[object] = deque()
@@ -58,7 +58,7 @@ class Surroundings:
     def reach(self, *roots: object) -> None:
         """Snapshot the current state of everything that is reachable from `roots`."""
         self._next += roots
-        while self._next and len(self._seen) < THINGS_MAX:
+        while self._next and len(self._seen) < OBJECTS_MAX:
             target = self._next.popleft()
             if id(target) not in self._seen and type(target).__module__.partition(".")[0] not in RUNNERS:
                 self._seen[id(target)] = target
@@ -84,12 +84,12 @@ class Surroundings:
         match target:
             case VisibleLock():
                 self._restores.append(functools.partial(target.reset, is_taken=target.locked()))
-            case type() if is_own_module(target.__module__):
+            case type() if is_user_module(target.__module__):
                 self._keep(functools.partial(_attributes, target), functools.partial(_set_attributes, target))
                 self._next += target.__mro__
-            case ModuleType() if is_own_module(target.__name__):
+            case ModuleType() if is_user_module(target.__name__):
                 self._names(vars(target), vars(target))
-            case FunctionType() if is_own(target.__code__.co_filename):
+            case FunctionType() if is_user_file(target.__code__.co_filename):
                 names = [name for code in codes([target]) for name in code.co_names]
                 self._names(target.__globals__, names)
                 self._next += (sys.modules.get(name) for name in names)  # it may import them when it runs
@@ -116,7 +116,7 @@ class Surroundings:
                     "_idle_semaphore": Semaphore(0),
                 }  # its existing workers are not controlled
                 self._keep(functools.partial(_state, target), functools.partial(_set_state, target), fresh)
-            case _ if is_own_module(type(target).__module__) or type(target).__module__ in BUILDING_BLOCKS:
+            case _ if is_user_module(type(target).__module__) or type(target).__module__ in BUILDING_BLOCKS:
                 self._keep(functools.partial(_state, target), functools.partial(_set_state, target))
                 self._next.append(type(target))
 

@@ -20,7 +20,7 @@ from ..faults import FAULTS, PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
-from ..threads.plan import KEYED, final_reads, of_action
+from ..threads.plan import KEYED, final_reads, make_operation
 from ..threads.subject import Subject
 from .faults import ACTIONS
 
@@ -34,11 +34,11 @@ NAMED: Final[Mapping[str, Fault]] = {
 }
 """The fault names that users can request, each with the fields that it implies."""
 
-KEYS_AT_ONCE: Final = 3
-OPERATIONS_OF_A_KEY: Final = 30
+ACTIVE_KEYS: Final = 3
+OPERATIONS_PER_KEY: Final = 30
 """The operations per key. The key is then left alone until the final reads, so that no later write hides a lost one."""
 
-OF_AN_ELEMENT: Final = frozenset({"contains", "count", "remove"})
+ELEMENT_ACTIONS: Final = frozenset({"contains", "count", "remove"})
 """The actions that refer to a previously added value."""
 
 
@@ -115,7 +115,7 @@ def draw_operations(
         yield PlannedOperation(client, at_ns, call.action, key, argument, node)
     writes = sum(call.action in acknowledgements(subject.model) for call in calls)
     read_actions = tuple(
-        each for each in subject.actions if each not in OF_AN_ELEMENT and not _problem(subject, Call(each))
+        each for each in subject.actions if each not in ELEMENT_ACTIONS and not _problem(subject, Call(each))
     )
     reader = Subject(make=subject.make, model=subject.model, actions=read_actions, perform=subject.perform)
     for read in final_reads(reader, tuple(dict.fromkeys(told(call.key) for call in calls)), writes + 1):
@@ -140,10 +140,10 @@ def _reads_and_writes(subject: Subject) -> Callable[[Rng, int], Call]:
 
     def draw(rng: Rng, number: int) -> Call:
         action = rng.choice(rng.choice([actions for actions in (writes, reads) if actions]))
-        key = f"k{number // OPERATIONS_OF_A_KEY + rng.below(KEYS_AT_ONCE)}" if KEYED & subject.model.actions else None
-        if action in OF_AN_ELEMENT:
+        key = f"k{number // OPERATIONS_PER_KEY + rng.below(ACTIVE_KEYS)}" if KEYED & subject.model.actions else None
+        if action in ELEMENT_ACTIONS:
             return Call(action, key, max(1, written[key] - rng.below(10)))
         written[key] += action in writes
-        return Call(action, key, of_action(subject, action, 0, key, written[key]).argument)
+        return Call(action, key, make_operation(subject, action, 0, key, written[key]).argument)
 
     return draw

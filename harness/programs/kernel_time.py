@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from typing import Final
 
 from .child import Launch
-from .governor import Governor, Ungoverned
-from .waits import Wait, can_ask, has_timer_file, waits_of
+from .time_control import TimeController, UncontrolledTime
+from .waits import Wait, can_inspect, has_timer_file, waits_of
 
 GO: Final = {"GOMAXPROCS": "1", "GODEBUG": "asyncpreemptoff=1", "GOGC": "off", "GOMEMLIMIT": "256MiB"}
 """Go settings: one goroutine at a time, and no garbage collector (which has timers) until the memory limit."""
@@ -17,7 +17,7 @@ PAUSE_MIN_S: Final = 0.0001
 PAUSE_MAX_S: Final = 0.005
 
 
-class KernelObserved(Governor):
+class KernelTime(TimeController):
     """A step ends when two successive samples show all threads blocked and unchanged. One sample could miss a handoff."""
 
     _waits: Sequence[Wait] = ()
@@ -25,8 +25,8 @@ class KernelObserved(Governor):
     def start(self, launch: Launch) -> None:
         """Start the process and run it until it first blocks."""
         self.child.start(launch, GO)
-        if not can_ask(self.child.pid):
-            raise Ungoverned("this system does not report what threads wait for")
+        if not can_inspect(self.child.pid):
+            raise UncontrolledTime("this system does not report what threads wait for")
         self.step(b"")
 
     def step(self, line: bytes) -> None:
@@ -40,6 +40,6 @@ class KernelObserved(Governor):
             self._waits = waits or self._waits
             if waits and waits == waits_of(child.pid, waits) and not child.wait(0) and not child.write():
                 if any(wait.is_timed for wait in waits) or has_timer_file(child.pid):
-                    raise Ungoverned("it has timers")
+                    raise UncontrolledTime("it has timers")
                 return
         raise self._impatience("become idle")

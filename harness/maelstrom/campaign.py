@@ -14,16 +14,16 @@ from ...checkers.verdict import Refuted, Undecided
 from ...histories.errors import NondeterministicRun, UsageError
 from ..campaigns.store import Store, clear_running
 from ..plan import Plan, Timing, write_plan
-from ..programs.governor import Ungoverned, time_mode_name
+from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Basis, Failure, recovery_ns, shown_at, sizes_kept
 from ..shrinking.shrink import FRUGAL, shrink
-from .plans import Setup, terms_of
+from .plans import Setup, read_settings
 from .runs import ProgramRun
 from .workloads import workload_named
-from .world import MaelstromWorld, Trial
+from .world import MaelstromResult, MaelstromWorld
 
 
-def try_program(
+def run_campaign(
     setup: Setup,
     modes: Sequence[Timing],
     store: Store,
@@ -32,7 +32,7 @@ def try_program(
     seeds: range = range(1),
     starts_max: int,
     progress: Callable[[str], None] = lambda _: None,
-) -> Trial:
+) -> MaelstromResult:
     """Run the plan of each seed until one fails, using the first time mode that works. Every run is saved.
 
     Unless `is_forced` is set, the program may request another time mode.
@@ -40,7 +40,7 @@ def try_program(
     Raises:
         UsageError: The setup is invalid, the program does not start, or no time mode works.
     """
-    chooser = _Chooser(list(modes), is_forced, store, progress)
+    chooser = _TimeModeChooser(list(modes), is_forced, store, progress)
     result = None
     for runs, seed in enumerate(seeds, 1):
         made = chooser.run(setup.plan(seed))
@@ -49,7 +49,7 @@ def try_program(
             raise UsageError("\n    ".join((f"the program does not start: {made.verdict.anomaly}", *made.last_words)))
         folder = MaelstromWorld.save(made, store.root, _name(made))
         if result is None or made.anomaly or not isinstance(result.made.verdict, Undecided):
-            result = Trial(made, folder)
+            result = MaelstromResult(made, folder)
         result = dataclasses.replace(result, runs=runs, given_up=tuple(chooser.given_up))
         if made.anomaly:
             return result if made.program.time == "real" else _Shrinker(result, starts_max, progress).smallest(store)
@@ -65,7 +65,7 @@ def _name(made: ProgramRun) -> str:
 
 
 @dataclass
-class _Chooser:
+class _TimeModeChooser:
     """The remaining time modes. If one turns out not to work, the run is discarded and restarted with the next."""
 
     ways: list[Timing]
@@ -84,7 +84,7 @@ class _Chooser:
                 made = MaelstromWorld(takes_offer=not self.is_forced, history=history).run(plan)
         except UsageError as error:
             clear_running(self.store)
-            if not isinstance(error, Ungoverned):
+            if not isinstance(error, UncontrolledTime):
                 raise
             self.ways = [error.instead] if error.instead and not self.is_forced else self.ways[1:]
             if not self.ways:
@@ -100,7 +100,7 @@ class _Chooser:
 class _Shrinker:
     """Shrinks a failure within a limit on process starts."""
 
-    def __init__(self, trial: Trial, starts_max: int, progress: Callable[[str], None]) -> None:
+    def __init__(self, trial: MaelstromResult, starts_max: int, progress: Callable[[str], None]) -> None:
         plan = trial.made.run.plan
         self._trial, self._progress = trial, progress
         self._starts, self._starts_max = 0, starts_max
@@ -115,12 +115,12 @@ class _Shrinker:
             reads_all=is_about_end,
         )
 
-    def smallest(self, store: Store) -> Trial:
+    def smallest(self, store: Store) -> MaelstromResult:
         """Return the result with the shrunk failure, which is run once more to check that it is reproducible."""
         found = made = self._trial.made
-        is_of_share = found.anomaly == "unavailable" and terms_of(found.run.plan).availability < 1
+        is_of_share = found.anomaly == "unavailable" and read_settings(found.run.plan).availability < 1
         shrinks, repeats = self._starts_max > 0 and not is_of_share, False
-        with suppress(NondeterministicRun, Ungoverned):
+        with suppress(NondeterministicRun, UncontrolledTime):
             if shrinks:
                 shrink(
                     self._failure(found),

@@ -14,7 +14,7 @@ from ..plan import Timing
 from .child import Child, Launch
 from .protocol import Body, Output, body_of, parse_output
 
-GLANCE_S: Final = 0.1
+POLL_INTERVAL_S: Final = 0.1
 """How long to wait for output before checking the state of the program."""
 
 
@@ -23,7 +23,7 @@ def time_mode_name(mode: str) -> str:
     return "cooperative" if mode == "says" else mode
 
 
-class Ungoverned(UsageError):
+class UncontrolledTime(UsageError):
     """The time mode does not work for this program. `instead` is the mode that the program asks for, if any."""
 
     def __init__(self, why: str, instead: Timing | None = None) -> None:
@@ -31,7 +31,7 @@ class Ungoverned(UsageError):
         self.instead = instead
 
 
-class Governor(ABC):
+class TimeController(ABC):
     """Runs one process step by step.
 
     Args:
@@ -79,7 +79,7 @@ class Governor(ABC):
             if body is not None:
                 self.sent.append((output.dest, body))
             elif self._takes_offer:
-                raise Ungoverned("it uses cooperative time", "says")
+                raise UncontrolledTime("it uses cooperative time", "says")
             else:
                 done = output
         return done
@@ -91,11 +91,13 @@ class Governor(ABC):
         while time.monotonic() < until:
             yield
 
-    def _impatience(self, what: str) -> Ungoverned:
-        return Ungoverned(f"it did not {what} within {self._patience_s:g} s (raise --step-timeout to wait longer)")
+    def _impatience(self, what: str) -> UncontrolledTime:
+        return UncontrolledTime(
+            f"it did not {what} within {self._patience_s:g} s (raise --step-timeout to wait longer)"
+        )
 
 
-class Saying(Governor):
+class CooperativeTime(TimeController):
     """Cooperative time: each input carries the clocks, and the program prints `{"done": true}` after handling it."""
 
     has_clock = True
@@ -111,7 +113,7 @@ class Saying(Governor):
     def step(self, line: bytes) -> int | None:
         self.child.write(line)
         for _ in self._patiently():
-            if self.child.wait(0.001 if self.child.unsent else GLANCE_S) and (done := self._read()):
+            if self.child.wait(0.001 if self.child.unsent else POLL_INTERVAL_S) and (done := self._read()):
                 return done.wake_after_ns
             self.child.write()
         raise self._impatience('print {"done": true}')

@@ -12,13 +12,13 @@ from typing import Final
 from ... import native
 from ...impl.node import MS
 from .child import Launch
-from .governor import GLANCE_S, Governor, Ungoverned
+from .time_control import POLL_INTERVAL_S, TimeController, UncontrolledTime
 from .waits import waits_of
 
 UNTIL: Final = struct.Struct("q")
 CLOCKS: Final = struct.Struct("qq")
 NEVER: Final = 2**63 - 1
-UNGOVERNED: Final = -1
+UNCONTROLLED: Final = -1
 
 
 def library() -> Path | None:
@@ -26,7 +26,7 @@ def library() -> Path | None:
     return next(Path(native.__file__).parent.glob("_preload*.so"), None)
 
 
-class Preloaded(Governor):
+class PreloadTime(TimeController):
     """The library reports when all threads are blocked and until when, and receives the time whenever they may continue."""
 
     has_clock = True
@@ -35,7 +35,7 @@ class Preloaded(Governor):
         """Start the process and run it until it first blocks."""
         child, path = self.child, library()
         if path is None:
-            raise Ungoverned("upheld was installed without its preload library, which requires a Rust toolchain")
+            raise UncontrolledTime("upheld was installed without its preload library, which requires a Rust toolchain")
         theirs, self._line = child.pair(*(end.detach() for end in socket.socketpair()))
         child.watch(self._line)
         self._ahead_ns = (
@@ -66,7 +66,7 @@ class Preloaded(Governor):
         """Wait until the program is idle, and return its next wake-up time."""
         child, before = self.child, None
         for _ in self._patiently():
-            ready = child.wait(GLANCE_S)
+            ready = child.wait(POLL_INTERVAL_S)
             if child.output in ready:
                 self._read()
             elif ready and (until := self._read_wake_time()) is not None:
@@ -75,7 +75,7 @@ class Preloaded(Governor):
             elif not ready:
                 waits = waits_of(child.pid)
                 if waits and waits == before and not any(wait.is_timed for wait in waits) and not child.wait(0):
-                    raise Ungoverned("it waits where the preload library cannot see it")
+                    raise UncontrolledTime("it waits where the preload library cannot see it")
                 before = waits
         raise self._impatience("become idle")
 
@@ -85,6 +85,6 @@ class Preloaded(Governor):
         except (ConnectionError, struct.error):
             self.child.unwatch(self._line)
             return None
-        if until == UNGOVERNED:
-            raise Ungoverned("it sets a kernel timer", "real")
+        if until == UNCONTROLLED:
+            raise UncontrolledTime("it sets a kernel timer", "real")
         return until

@@ -12,16 +12,16 @@ from ...histories.event import MISSING, Kind
 from ...histories.values import Value, freeze, identity
 from ...impl.node import Invocation, NodeId
 from ..plan import LAST, PlannedOperation
-from .client import ClientLife, Session
+from .client import ClientIncarnation, Session
 from .disk import SCALARS
-from .front import Front, Visitor
+from .front import Front, FrontClient
 from .network import Network
 
 INVOKE, OK, INFO = Kind.INVOKE, Kind.OK, Kind.INFO
 """Bound once, because looking up an enum member costs as much as sending a message."""
 
 
-class UnderWay(msgspec.Struct, frozen=True):
+class PendingOperation(msgspec.Struct, frozen=True):
     """An invoked operation. `during_fault` is whether a fault was active at its invocation."""
 
     action: str
@@ -29,7 +29,7 @@ class UnderWay(msgspec.Struct, frozen=True):
     during_fault: bool
 
 
-class Caller(Session):
+class ClientSession(Session):
     """One session of the history: a planned client across all its incarnations.
 
     Attributes:
@@ -53,12 +53,12 @@ class Caller(Session):
         self._number = operations[0].client
         super().__init__(network, f"c{self._number}", network.kernel.variant.client)
         self._front, self._operations, self._clients, self._finished = front, deque(operations), clients, finished
-        self._open: UnderWay | None = None
+        self._open: PendingOperation | None = None
         self._deadline = 0
         self._drops_late = network.kernel.variant.drops_late
         self._watched = False
         self._observed: dict[Any, Value] = {}
-        self.life: ClientLife | Visitor = self._new_incarnation()
+        self.life: ClientIncarnation | FrontClient = self._new_incarnation()
 
     @property
     def process(self) -> int:
@@ -69,11 +69,11 @@ class Caller(Session):
     def done(self) -> bool:
         return self._open is None and not self._operations
 
-    def _new_incarnation(self) -> ClientLife | Visitor:
+    def _new_incarnation(self) -> ClientIncarnation | FrontClient:
         if self._front is None:
             return self._next_client()
         self._lives += 1
-        return Visitor(self._front, self)
+        return FrontClient(self._front, self)
 
     def plan_next(self) -> None:
         """Schedule the next operation at its planned time, or now if that has passed."""
@@ -92,7 +92,7 @@ class Caller(Session):
             return
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
-        self._open = UnderWay(planned.action, key, kernel.in_force > 0)
+        self._open = PendingOperation(planned.action, key, kernel.in_force > 0)
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
         self._deadline = kernel.now + kernel.plan.client_timeout_ns
         if not self._watched:
