@@ -69,7 +69,8 @@ def live(
 ) -> Status:
     """Start real servers, inject faults and check the client history.
 
-    Each server runs on loopback in its own folder, and stops when this command ends. The logs, plan and history are saved in the store.
+    Each server runs on loopback in its own folder, and stops when this command ends. The logs, plan and history are
+    saved in the store.
     """
     from ..harness.modules import fetch, model_of
     from ..harness.servers.generation import fault_names

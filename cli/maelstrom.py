@@ -98,12 +98,12 @@ class MaelstromOptions:
             recovery_ns=nanoseconds("--recovery", self.recovery),
             timeout_ns=nanoseconds("--client-timeout", self.client_timeout or 0),
             keys=KeyLimits(count=self.key_count, writes_max=self.max_writes_per_key, steps_max=self.max_txn_length),
-            terms=MaelstromSettings(self.topology, self._share(), consistency),
+            settings=MaelstromSettings(self.topology, self._share(), consistency),
         )
 
     def _command(self) -> list[str]:
         try:
-            return [self.bin] if os.path.isfile(self.bin) else shlex.split(self.bin)  # noqa: PTH113  # noqa: PTH113  # accepts names of any length
+            return [self.bin] if os.path.isfile(self.bin) else shlex.split(self.bin)  # noqa: PTH113  # accepts names of any length
         except ValueError as error:
             raise UsageError(f"--bin {self.bin}: {error}; quote it as in a shell") from error
 
@@ -148,7 +148,8 @@ def maelstrom(
 ) -> Status:
     """Test a program that speaks Maelstrom's protocol.
 
-    The program runs in virtual time if possible. In that case a failure is shrunk, and the printed command replays it exactly.
+    The program runs in virtual time if possible. In that case a failure is shrunk, and the printed command replays it
+    exactly.
     """
     if os.name != "posix":
         raise UsageError("running programs requires Linux or another POSIX system; on Windows, use WSL")

@@ -35,7 +35,8 @@ def node(
 ) -> Status:
     """Run a Maelstrom node on standard input and output.
 
-    A client of the system performs read, write and cas requests as get, put and cas. Any other request type is used as the action, with `key` and `value`.
+    A client of the system performs read, write and cas requests as get, put and cas. Any other request type is used
+    as the action, with `key` and `value`.
     """
     from ..harness.maelstrom.serving import NodeProcess
 
@@ -48,7 +49,7 @@ def node(
         seed=(output.seed or 0) + (int(given) if given.isdecimal() else int.from_bytes(os.urandom(8))),
         folder=disk,
         timeout_ns=nanoseconds("--timeout", timeout),
-        says_done=bool(given),
+        is_cooperative=bool(given),
         write=write,
     ).serve(_lines())
     return Status.UPHELD

@@ -26,7 +26,8 @@ def replay(
 ) -> Status:
     """Run a saved plan again and report whether it still fails.
 
-    Exits with 1 if the run is refuted (for any variant), 0 if the failure no longer occurs, and 2 if the run differs although the code is unchanged.
+    Exits with 1 if the run is refuted (for any variant), 0 if the failure no longer occurs, and 2 if the run differs
+    although the code is unchanged.
     """
     from ..harness.campaigns.store import Store
     from ..harness.world import ReplayOptions, find_plan, load_world

@@ -20,14 +20,14 @@ if TYPE_CHECKING:
 
 def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
     """Print a plain verdict. This is the printer for worlds that are not in `PRINTERS`."""
-    from ..checkers.verdict import describe
+    from ..checkers.verdict import describe, word
     from ..harness.modules import as_typed
     from ..reports.story import told
 
     fields = describe(verdict)
     output.show(lambda: told(as_typed(path), fields))
     output.emit_json({**fields, "plan": str(path.absolute())})
-    return status_of(fields["verdict"])
+    return status_of(word(verdict))
 
 
 def _print_simulation(output: Output, path: Path, result: Replayed) -> Status:

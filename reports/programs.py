@@ -30,7 +30,7 @@ WIDTH_MAX: Final = 220
 
 def describe_result(result: MaelstromResult) -> dict[str, Any]:
     """Return the fields of the JSON output."""
-    checked, run = result.made, result.made.run
+    checked, run = result.checked, result.checked.run
     return {
         **describe(checked.verdict),
         "notes": [*checked.verdict.notes, *_notes(result)],
@@ -54,10 +54,10 @@ def describe_result(result: MaelstromResult) -> dict[str, Any]:
 
 
 def _notes(result: MaelstromResult) -> Iterator[str]:
-    checked, expected = result.made, result.made.run.plan.expect
+    checked, expected = result.checked, result.checked.run.plan.expect
     yield TIME_MODE_NOTES[checked.program.time]
-    if result.given_up:
-        yield f"no better time mode works: {'; '.join(dict.fromkeys(result.given_up))}"
+    if result.rejected_modes:
+        yield f"no better time mode works: {'; '.join(dict.fromkeys(result.rejected_modes))}"
     if expected.anomaly and checked.anomaly not in expected.anomaly.values():
         yield "the saved failure did not occur this time"
     if expected.digest:
@@ -68,16 +68,16 @@ def _notes(result: MaelstromResult) -> Iterator[str]:
         )
     elif result.repeats is False:
         yield "the same plan gave a different run: the program is nondeterministic, so a replay may differ"
-    if result.is_spent:
+    if result.hit_start_limit:
         yield f"shrinking stopped after {result.starts:,} process starts; raise --shrink-starts to continue"
 
 
 def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> RenderableType:
     """Render the result as text. `verdict` holds the fields of the JSON output."""
-    checked, run = result.made, result.made.run
+    checked, run = result.checked, result.checked.run
     if checked.anomaly:
         lines = [line for piece in verdict["anomaly"]["story"] for line in piece.split("\n")]
-        lines += [f"  {line}" for line in checked.last_words]
+        lines += [f"  {line}" for line in checked.log_tail]
         if len(lines) > STORY_LINES:
             lines = [*lines[: STORY_LINES - 2], f"  ... and {len(lines) - STORY_LINES + 1} more lines", lines[-1]]
         verdict = {**verdict, "anomaly": {"story": [shortened(line, WIDTH_MAX) for line in lines]}}

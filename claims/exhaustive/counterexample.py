@@ -97,7 +97,7 @@ def judged(claim: Claim, evidence: Evidence) -> Verdict:
     checker = trials_of(claim).judge
     try:
         verdict = checker(evidence)
-    except Exception as error:  # noqa: BLE001  # noqa: BLE001  # the checker may require a timed run
+    except Exception as error:  # noqa: BLE001  # the checker may require a timed run
         return Undecided(describe_checker_error(error))
     if not isinstance(verdict, Refuted):
         return verdict

@@ -73,11 +73,11 @@ class Actor(ABC):
         self.clock = TimerClock()
         self._plan, self._variant = plan, variant
         self._code: Any = None
-        self._lives = 0
+        self._incarnations = 0
         self._timers: dict[str, int] = {}
         self._out, self._reaction = RecordingOutbox(), Reaction()
 
-    def anew(self) -> Actor:
+    def fresh_copy(self) -> Actor:
         """Return a new copy of this actor that has not been started."""
         return type(self)(self.name, self._plan, self._variant)
 
@@ -108,18 +108,18 @@ class Actor(ABC):
 
     def state(self) -> Hashable | None:
         """Return a snapshot of all state that affects future steps. The clock and RNG count if the code holds them."""
-        held = (self._code, self._lives, sorted(self._timers.items()), self._durable_state())
+        held = (self._code, self._incarnations, sorted(self._timers.items()), self._durable_state())
         return snapshot(held, without=(self._out, self._plan.settings))
 
     def _make(self, factory: Any, **more: Any) -> None:
-        self._lives += 1
+        self._incarnations += 1
         self._code, self._timers, self._out = None, {}, RecordingOutbox()
-        self.clock = TimerClock((self._lives - 1) * INCARNATION_OFFSET_NS)
-        rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._lives}"))
+        self.clock = TimerClock((self._incarnations - 1) * INCARNATION_OFFSET_NS)
+        rng = SeededRng(stream(self._plan.seed, "dice", f"{self.name}/{self._incarnations}"))
         context = Context(self.address, self._plan.node_ids, self.clock, rng, settings=self._plan.settings, **more)
         try:
             self._code = factory(context)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a factory is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
             self._note("crash", self._found(error))
 
     def _handle(self, move: Move | None, handler: str, *arguments: Any) -> None:
@@ -129,7 +129,7 @@ class Actor(ABC):
         out, why, last_sync = self._out, "", move.crash_in_sync if move else 0
         try:
             getattr(self._code, handler)(*arguments, out)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
             why, last_sync = self._found(error), 1
         effects, out.effects = out.effects, []
         syncs = [place for place, effect in enumerate(effects) if effect.name == "sync"]

@@ -29,7 +29,7 @@ class NodeActor(Actor):
         yield Move("crash", self.address)
 
     def _start_incarnation(self) -> None:
-        self._note("restart" if self._lives else "start")
+        self._note("restart" if self._incarnations else "start")
         self._make(self._variant.nodes, stored=self._disk.stored)
         self._handle(None, "on_start")
 
@@ -69,7 +69,7 @@ class ClientActor(Actor):
         self._observed: dict[Any, Value] = {}
 
     def moves(self) -> Iterator[Move]:
-        """Yield timers and the next operation. The last operation is never abandoned, since no checker could use that."""
+        """Yield timers and the next operation. Abandoning the last one would show checkers nothing."""
         yield from super().moves()
         if self._left and self._open:
             yield Move("give-up", self.address)
@@ -80,7 +80,7 @@ class ClientActor(Actor):
                 yield Move("invoke", self.address, node, planned.action, body)
 
     def _start_incarnation(self) -> None:
-        self.address = f"{self.name}.{self._lives + 1}" if self._lives else self.name
+        self.address = f"{self.name}.{self._incarnations + 1}" if self._incarnations else self.name
         self._make(self._variant.client)
 
     def _take(self, move: Move) -> None:
@@ -125,7 +125,9 @@ class ClientActor(Actor):
         if self._open is not None:
             clients = max(each.client for each in self._plan.operations) + 1
             fields |= {"action": self._open.action, "key": self._open.key, "session": self._number}
-            self._reaction.seen.append(Event(process=self._number + (self._lives - 1) * clients, kind=kind, **fields))
+            self._reaction.seen.append(
+                Event(process=self._number + (self._incarnations - 1) * clients, kind=kind, **fields)
+            )
 
     def _durable_state(self) -> Any:
         return len(self._left), self._open, self._observed

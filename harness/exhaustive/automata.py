@@ -60,7 +60,7 @@ class Automaton:
         return self._number(actor, past), reaction
 
     def _after(self, past: Past) -> Actor:
-        actor = self._actor.anew()
+        actor = self._actor.fresh_copy()
         if actor.start() != self.started:
             raise self._nondeterminism("two starts had different effects")
         for move, message, reaction in past:

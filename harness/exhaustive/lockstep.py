@@ -32,7 +32,7 @@ def is_incremental(mapping: LogMap) -> bool:
 
 
 class LockStep:
-    """The incremental form of `Refines`. If the mapping separates several protocol runs, each is validated separately."""
+    """The incremental form of `Refines`. Each protocol run in a trace is validated separately."""
 
     def __init__(self, mapping: LogMap, nodes: tuple[str, ...]) -> None:
         self._mapping, self._header = mapping, next(notes(Trace(nodes=nodes)))
@@ -92,7 +92,7 @@ class _Follower:
         self._read, self._follow = cache(self._read_on), cache(self._follow_one)
 
     def after(self, place: Place, seen: tuple[Note, ...]) -> Place | Halt:
-        """Return the position after these notes. Events that the mapping buffers must also fit: the trace may end here."""
+        """Return the position after these notes. Buffered events must also fit, because the trace may end here."""
         reading, given, held_back = self._read(place[0], seen)
         frontier = self._through(place[1], given)
         if isinstance(frontier, Halt):
@@ -117,7 +117,7 @@ class _Follower:
         return self._frontiers.number(frozenset(states), states)
 
     def _read_on(self, reading: int, seen: tuple[Note, ...]) -> tuple[int, Numbers, Numbers]:
-        """Return the reader's state after these notes, the events that it emits for them, and the events that it buffers."""
+        """Return the reader's state after these notes, the events that it emits, and those that it buffers."""
         past, done = self._readings[reading]
         past = (*past, *map(_to_event, seen))
         memory, given, held_back = _read_until_blocked(self._mapping, past)
@@ -150,7 +150,7 @@ def _read_until_blocked(mapping: LogMap, past: tuple[Event, ...]) -> tuple[Hasha
 
     fed = source()
     for event in mapping.read(fed):
-        events.append(event)  # noqa: PERF402  # noqa: PERF402  # `source` reads the length during the loop
+        events.append(event)  # noqa: PERF402  # `source` reads the length during the loop
     return memory, events[:given], list(mapping.read(iter(past)))[given:]
 
 

@@ -52,21 +52,21 @@ class RecordingObserver:
 
     def __init__(self, checker: Judge, plan: Plan) -> None:
         self._checker, self._plan = checker, plan
-        self._pasts: list[tuple[Observation, ...]] = [()]
+        self._histories: list[tuple[Observation, ...]] = [()]
 
     def heeds(self, seen: Observation, /) -> bool:
         return isinstance(seen, Event) or not isinstance(self._checker, OnHistory)
 
     def after(self, state: int, seen: tuple[Observation, ...], /) -> int | Halt:
         """Return a new state. States are never merged."""
-        past = self._pasts[state] + seen
+        past = self._histories[state] + seen
         match self._checker(evidence_of(self._plan, [(each,) for each in past])):
             case Refuted():
                 return Halt()
             case Undecided(reason, is_vacuous=False):
                 return Halt(reason or "its checker is undecided")
-        self._pasts.append(past)
-        return len(self._pasts) - 1
+        self._histories.append(past)
+        return len(self._histories) - 1
 
 
 class MonitorObserver:

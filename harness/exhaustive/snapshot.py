@@ -23,7 +23,7 @@ PLAIN: Final = frozenset({types.NoneType, int, str, bytes, range, object, types.
 CONSTANT: Final = (type, types.ModuleType, logging.Logger)
 
 BUILT_IN: Final = 1 << 8
-"""`Py_TPFLAGS_IMMUTABLETYPE`: the type was not made by a class statement, so it may hold state outside its attributes."""
+"""`Py_TPFLAGS_IMMUTABLETYPE`: a type defined in C, which may hold state outside its attributes."""
 
 
 def snapshot(value: Any, *, without: Iterable[Any] = ()) -> Hashable | None:

@@ -204,7 +204,7 @@ class StateSpace:
             after = observer.after(state, self._parts[part])
         except (RestartSearch, MemoryError):
             raise
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # the checker may require a timed run
+        except Exception as error:  # noqa: BLE001  # the checker may require a timed run
             after = Halt(describe_checker_error(error))
         if not isinstance(after, Halt):
             return after

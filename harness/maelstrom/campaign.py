@@ -46,11 +46,11 @@ def run_campaign(
         made = chooser.run(setup.plan(seed))
         if made.anomaly == "not-started" and not made.run.evidence.trace.of_kind("restart"):
             assert isinstance(made.verdict, Refuted)
-            raise UsageError("\n    ".join((f"the program does not start: {made.verdict.anomaly}", *made.last_words)))
+            raise UsageError("\n    ".join((f"the program does not start: {made.verdict.anomaly}", *made.log_tail)))
         folder = MaelstromWorld.save(made, store.root, _name(made))
-        if result is None or made.anomaly or not isinstance(result.made.verdict, Undecided):
+        if result is None or made.anomaly or not isinstance(result.checked.verdict, Undecided):
             result = MaelstromResult(made, folder)
-        result = dataclasses.replace(result, runs=runs, given_up=tuple(chooser.given_up))
+        result = dataclasses.replace(result, runs=runs, rejected_modes=tuple(chooser.rejected_modes))
         if made.anomaly:
             return result if made.program.time == "real" else _Shrinker(result, starts_max, progress).smallest(store)
     assert result is not None, "seeds must not be empty"
@@ -68,15 +68,15 @@ def _name(made: ProgramRun) -> str:
 class _TimeModeChooser:
     """The remaining time modes. If one turns out not to work, the run is discarded and restarted with the next."""
 
-    ways: list[Timing]
+    modes: list[Timing]
     is_forced: bool
     store: Store
     progress: Callable[[str], None]
-    given_up: list[str] = dataclasses.field(default_factory=list)
+    rejected_modes: list[str] = dataclasses.field(default_factory=list)
 
     def run(self, plan: Plan) -> ProgramRun:
         assert plan.program is not None
-        mode = self.ways[0]
+        mode = self.modes[0]
         self.progress(f"seed {plan.seed}, in {'real' if mode == 'real' else 'virtual'} time")
         plan = replace(plan, program=replace(plan.program, time=mode))
         try:
@@ -86,12 +86,12 @@ class _TimeModeChooser:
             clear_running(self.store)
             if not isinstance(error, UncontrolledTime):
                 raise
-            self.ways = [error.instead] if error.instead and not self.is_forced else self.ways[1:]
-            if not self.ways:
+            self.modes = [error.instead] if error.instead and not self.is_forced else self.modes[1:]
+            if not self.modes:
                 raise UsageError(
                     f"time mode {time_mode_name(mode)!r} does not work for this program: {error}. Try another --time"
                 ) from error
-            self.given_up = [] if error.instead == "says" else [*self.given_up, str(error)]
+            self.rejected_modes = [] if error.instead == "says" else [*self.rejected_modes, str(error)]
             return self.run(plan)
         clear_running(self.store)
         return made
@@ -101,11 +101,11 @@ class _Shrinker:
     """Shrinks a failure within a limit on process starts."""
 
     def __init__(self, trial: MaelstromResult, starts_max: int, progress: Callable[[str], None]) -> None:
-        plan = trial.made.run.plan
+        plan = trial.checked.run.plan
         self._trial, self._progress = trial, progress
         self._starts, self._starts_max = 0, starts_max
-        self._latest = trial.made
-        is_about_end = workload_named(plan.workload).converges and trial.made.verdict.checker not in {
+        self._latest = trial.checked
+        is_about_end = workload_named(plan.workload).converges and trial.checked.verdict.checker not in {
             "protocol",
             "availability",
         }
@@ -117,7 +117,7 @@ class _Shrinker:
 
     def smallest(self, store: Store) -> MaelstromResult:
         """Return the result with the shrunk failure, which is run once more to check that it is reproducible."""
-        found = made = self._trial.made
+        found = made = self._trial.checked
         is_of_share = found.anomaly == "unavailable" and read_settings(found.run.plan).availability < 1
         shrinks, repeats = self._starts_max > 0 and not is_of_share, False
         with suppress(NondeterministicRun, UncontrolledTime):
@@ -133,11 +133,11 @@ class _Shrinker:
         made = made if repeats else self._latest
         return dataclasses.replace(
             self._trial,
-            made=made,
+            checked=made,
             folder=MaelstromWorld.save(made, store.root, _name(made)),
             repeats=repeats,
             starts=self._starts,
-            is_spent=shrinks and self._starts >= self._starts_max,
+            hit_start_limit=shrinks and self._starts >= self._starts_max,
         )
 
     def _reproduce(self, plan: Plan) -> Failure | None:
@@ -147,7 +147,7 @@ class _Shrinker:
         self._starts += plan.nodes  # counted even if the run raises
         made = MaelstromWorld().run(plan)
         self._starts += made.starts - plan.nodes
-        if made.anomaly != self._trial.made.anomaly:
+        if made.anomaly != self._trial.checked.anomaly:
             return None
         self._latest = made
         return self._failure(made)

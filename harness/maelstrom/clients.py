@@ -84,7 +84,7 @@ class RpcClient(ABC):
             raise ValueError(f"`type` must be {self._asked}_ok or error")
         return exchange.send(reply)
 
-    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # noqa: B027  # required by the client protocol
+    def on_timer(self, name: str, out: ClientOutbox, /) -> None:  # noqa: B027  # required by the client protocol
         """Do nothing: these clients set no timers."""
 
 

@@ -130,7 +130,7 @@ class Gateway:
         for resident in self.residents.values():
             if resident is not self._node and resident.serving is None:
                 return resident
-        address = f"{self.context.id}/{self.context.dice.below(1 << 48):x}"  # differs from the addresses of earlier incarnations
+        address = f"{self.context.id}/{self.context.rng.below(1 << 48):x}"  # unique across restarts
         code = self._variant.client(replace(self.context, id=address))
         return self.residents.setdefault(address, LocalEndpoint(self, address, code, NodeFile(None)))
 

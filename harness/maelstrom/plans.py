@@ -26,7 +26,7 @@ NEMESES: Final = {"partition": "partition", "kill": "crash", "pause": "pause", "
 """The kind of fault for each `--nemesis` name."""
 
 LOCAL_LINK: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
-"""A link with no configured latency. It still has a small delay, like a pipe; otherwise operations would never overlap."""
+"""A link with no configured latency. It has a small delay, like a pipe, so that operations can overlap."""
 
 
 class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -71,7 +71,7 @@ class Setup:
     recovery_ns: int = 10 * SECOND
     timeout_ns: int = 0
     keys: KeyLimits = field(default_factory=KeyLimits)
-    terms: MaelstromSettings = field(default_factory=MaelstromSettings)
+    settings: MaelstromSettings = field(default_factory=MaelstromSettings)
 
     def plan(self, seed: int) -> Plan:
         """Return the plan for `seed`: operations and faults until the time limit, then any recovery and final reads.
@@ -90,7 +90,7 @@ class Setup:
             timeout_ns = min(timeout_ns, self._half_ns)
         timeout_ns = self.timeout_ns or max(timeout_ns, 10 * self.latency_ns)
         draw = SeededRng(stream(seed, "operations"))
-        asked = list(zip(self._times(draw), workload.asks(KeyPool(self.keys, draw)), strict=False))
+        asked = list(zip(self._times(draw), workload.generator(KeyPool(self.keys, draw)), strict=False))
         operations = [_planned(draw.below(clients), at_ns, each, nodes) for at_ns, each in asked]
         last = workload.final([each for _, each in asked]) if workload.final else []
         final_ns = self.limit_ns + (self.recovery_ns if last else 0)
@@ -99,7 +99,7 @@ class Setup:
         return replace(
             plan,
             client_timeout_ns=timeout_ns,
-            settings=msgspec.to_builtins(self.terms),
+            settings=msgspec.to_builtins(self.settings),
             operations=tuple(operations),
             faults=tuple(sorted(faults, key=lambda fault: fault.at_ns or 0)),
             links=self._links(nodes),

@@ -49,7 +49,7 @@ class ProgramRun:
         return self.verdict.anomaly.kind if isinstance(self.verdict, Refuted) else ""
 
     @property
-    def last_words(self) -> list[str]:
+    def log_tail(self) -> list[str]:
         """The last log lines of a node that exited or failed to start."""
         if not isinstance(self.verdict, Refuted) or self.anomaly not in {"node-exited", "not-started"}:
             return []

@@ -28,24 +28,24 @@ def error_body(code: int, text: str) -> Fields:
 class Service(ABC):
     """The base class of services that reply to each request immediately."""
 
-    knows: ClassVar[tuple[str, ...]] = ("read", "write", "cas")
+    request_types: ClassVar[tuple[str, ...]] = ("read", "write", "cas")
 
     def __init__(self, context: Context) -> None:
         self.rng = context.rng
 
-    def on_start(self, out: Outbox, /) -> None:  # noqa: B027  # noqa: B027  # required by the node protocol
+    def on_start(self, out: Outbox, /) -> None:  # noqa: B027  # required by the node protocol
         """Do nothing."""
 
-    def on_timer(self, name: str, out: Outbox, /) -> None:  # noqa: B027  # noqa: B027  # required by the node protocol
+    def on_timer(self, name: str, out: Outbox, /) -> None:  # noqa: B027  # required by the node protocol
         """Do nothing: services set no timers."""
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
         assert isinstance(message, Body)
         request, sender = message.fields, message.src or sender
-        if request.get("type") in self.knows:
+        if request.get("type") in self.request_types:
             reply = self.handle(sender, identity(freeze(request.get("key"))), request)
         else:
-            reply = error_body(Error.NOT_SUPPORTED, f"this service knows {', '.join(self.knows)}")
+            reply = error_body(Error.NOT_SUPPORTED, f"this service knows {', '.join(self.request_types)}")
         out.send(sender, body_of({**reply, "in_reply_to": request.get("msg_id")}))
 
     @abstractmethod
@@ -108,7 +108,7 @@ class LwwKv(Service):
         self._writes = 0
         self._replicas: dict[Hashable, list[tuple[int, Any]]] = {}
 
-    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # noqa: ARG002  # the sender is irrelevant
+    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # the sender is irrelevant
         replicas = self._replicas.setdefault(key, [(0, MISSING)] * 2)
         source, target, serving = (self.rng.below(2) for _ in range(3))
         replicas[target] = max(replicas[target], replicas[source], key=itemgetter(0))
@@ -122,10 +122,10 @@ class LwwKv(Service):
 class LinTso(Service):
     """A timestamp oracle that counts from 0."""
 
-    knows = ("ts",)
+    request_types = ("ts",)
     _last = -1
 
-    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # noqa: ARG002  # the sender and key are irrelevant
+    def handle(self, sender: NodeId, key: Hashable, request: Fields) -> Fields:  # noqa: ARG002  # the sender and key are irrelevant
         self._last += 1
         return {"type": "ts_ok", "ts": self._last}
 

@@ -43,7 +43,7 @@ class NodeProcess:
         seed: The random seed. It must differ between incarnations of a node.
         folder: The folder of the disk file, or None for no persistence.
         timeout_ns: The time limit for a request.
-        says_done: Whether to print a `done` line after each input. Maelstrom itself does not accept that line.
+        is_cooperative: Whether to print a `done` line after each input. Maelstrom itself does not accept that line.
         write: Writes to standard output.
     """
 
@@ -51,7 +51,7 @@ class NodeProcess:
     seed: int
     folder: Path | None
     timeout_ns: int
-    says_done: bool
+    is_cooperative: bool
     write: Callable[[str], None]
     _id: NodeId = ""
     _gateway: Gateway | None = None
@@ -107,7 +107,7 @@ class NodeProcess:
                 raise UsageError(f"standard input: expected {wanted} of Maelstrom's protocol: {error}") from error
         assert self._gateway is not None
         wake_ns = self._gateway.work()
-        if self.says_done:
+        if self.is_cooperative:
             self._output.append({"done": True, "wake_after_ns": wake_ns})
         self.write(msgspec.json.Encoder().encode_lines(self._output).decode())
         self._output.clear()

@@ -32,7 +32,7 @@ class MaelstromWorkload:
         timeout_ns: The client timeout.
     """
 
-    asks: Callable[[operations.KeyPool], Iterator[Invocation]]
+    generator: Callable[[operations.KeyPool], Iterator[Invocation]]
     client: ClientFactory
     check: Callable[[History, str | None], Verdict]
     final: Callable[[Sequence[Invocation]], list[Invocation]] | None = None

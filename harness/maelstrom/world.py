@@ -23,22 +23,22 @@ class MaelstromResult:
     """The result of testing a Maelstrom program.
 
     Attributes:
-        made: The run that decides the verdict: the shrunk failure, else the first undecided run, else the last run.
+        checked: The run that decides the verdict: the shrunk failure, else the first undecided run, else the last run.
         folder: The folder in which that run is saved.
         runs: The number of seeds tried.
         repeats: Whether running its plan again gave the same digest, or None if that was not tried.
-        given_up: The reason why each preferred time mode did not work.
+        rejected_modes: The reason why each preferred time mode did not work.
         starts: The number of processes started while shrinking.
-        is_spent: Whether shrinking stopped at the limit on process starts.
+        hit_start_limit: Whether shrinking stopped at the limit on process starts.
     """
 
-    made: ProgramRun
+    checked: ProgramRun
     folder: Path
     runs: int = 1
     repeats: bool | None = None
-    given_up: tuple[str, ...] = ()
+    rejected_modes: tuple[str, ...] = ()
     starts: int = 0
-    is_spent: bool = False
+    hit_start_limit: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

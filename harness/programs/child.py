@@ -26,7 +26,7 @@ EXIT_TIMEOUT_S: Final = 5.0
 
 @dataclass(frozen=True, kw_only=True)
 class Launch:
-    """The parameters for starting a process. `folder` is its working directory, and `log` receives its standard error."""
+    """How to start a process. `folder` is its working directory, and `log` receives its standard error."""
 
     command: Sequence[str]
     folder: Path

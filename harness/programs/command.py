@@ -13,7 +13,7 @@ from ...histories.errors import UsageError
 from ..plan import Program, Timing
 
 GO_MARK: Final = b"\xff Go buildinf:"
-"""The marker in every Go executable. Go's runtime makes system calls without the C library, so preloading has no effect."""
+"""The marker in every Go executable. Go's runtime bypasses the C library, so preloading has no effect."""
 
 
 def resolve_command(program: Program) -> list[str]:
@@ -33,7 +33,7 @@ def resolve_command(program: Program) -> list[str]:
 
 def _located(word: str, home: Path) -> str:
     """Make a path absolute. A bare word is left alone, because it may be a subcommand or a module name."""
-    is_path = ("." in word or os.sep in word) and os.path.exists(home / word)  # noqa: PTH110  # noqa: PTH110  # accepts names of any length
+    is_path = ("." in word or os.sep in word) and os.path.exists(home / word)  # noqa: PTH110  # accepts names of any length
     return str(home / word) if is_path else word
 
 

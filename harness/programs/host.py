@@ -51,7 +51,7 @@ class ProgramHost:
         self.starts = 0
         self.logs: dict[str, bytes] = {}
         self._greetings = greetings
-        self._governors: dict[str, TimeController] = {}
+        self._controllers: dict[str, TimeController] = {}
         self._files: dict[str, IO[bytes]] = {}
 
     @contextmanager
@@ -70,7 +70,7 @@ class ProgramHost:
             self.logs = {}
             for node in plan.node_ids:
                 self._files[node] = stack.enter_context(TemporaryFile("a+b"))
-                stack.callback(self._keep_log, node)
+                stack.callback(self._save_log, node)
                 stack.callback(self.crash, node)
             yield
 
@@ -79,7 +79,7 @@ class ProgramHost:
         program, folder = self._program, self._root / context.id
         folder.mkdir(exist_ok=True)
         takes_offer = self._takes_offer and program.time != "says"
-        controller = self._governors[context.id] = (
+        controller = self._controllers[context.id] = (
             RealTime(context.clock, program.patience_s, self._pace, takes_offer=takes_offer)
             if program.time == "real"
             else VIRTUAL[program.time](context.clock, program.patience_s, takes_offer=takes_offer)
@@ -91,19 +91,19 @@ class ProgramHost:
         return ProgramNode(context, controller, launch, self._greetings(context))
 
     def crash(self, node: str) -> None:
-        if controller := self._governors.pop(node, None):
+        if controller := self._controllers.pop(node, None):
             controller.child.end()
 
     def pause(self, node: str, *, is_paused: bool) -> None:
         """Stop or continue the process. In virtual time no signal is needed, because it only runs when stepped."""
-        if self._program.time == "real" and node in self._governors:
+        if self._program.time == "real" and node in self._controllers:
             self._pace.keep()
-            self._governors[node].child.signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
+            self._controllers[node].child.signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
 
     def wipe(self, node: str) -> None:
         shutil.rmtree(self._root / node, ignore_errors=True)
 
-    def _keep_log(self, node: str) -> None:
+    def _save_log(self, node: str) -> None:
         self._files[node].seek(0)
         self.logs[node] = self._files[node].read()
 
@@ -122,7 +122,7 @@ def _program_of(plan: Plan) -> Program:
 
 @contextmanager
 def _on_one_processor() -> Iterator[None]:
-    """Pin to one CPU. Only one process runs at a time, so handoffs are faster and the CPU count is the same everywhere."""
+    """Pin the processes, which run one at a time, to one CPU. This speeds up handoffs and fixes the CPU count."""
     if sys.platform != "linux":
         yield
         return

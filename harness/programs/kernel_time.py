@@ -1,4 +1,4 @@
-"""The kernel time mode: virtual time for a program without timers, by asking the kernel whether all threads are blocked."""
+"""The kernel time mode: virtual time for programs without timers, by asking the kernel if all threads are blocked."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ PAUSE_MAX_S: Final = 0.005
 
 
 class KernelTime(TimeController):
-    """A step ends when two successive samples show all threads blocked and unchanged. One sample could miss a handoff."""
+    """A step ends when two equal samples in a row show all threads blocked. One sample could miss a handoff."""
 
     _waits: Sequence[Wait] = ()
 
@@ -32,7 +32,7 @@ class KernelTime(TimeController):
     def step(self, line: bytes) -> None:
         child, pause_s = self.child, PAUSE_MIN_S
         child.write(line)
-        for _ in self._patiently():
+        for _ in self._until_timeout():
             time.sleep(pause_s)
             pause_s = min(PAUSE_MAX_S, pause_s * 1.5)
             self._read()
@@ -42,4 +42,4 @@ class KernelTime(TimeController):
                 if any(wait.is_timed for wait in waits) or has_timer_file(child.pid):
                     raise UncontrolledTime("it has timers")
                 return
-        raise self._impatience("become idle")
+        raise self._timeout_error("become idle")

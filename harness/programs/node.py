@@ -23,9 +23,9 @@ class ProgramNode:
     """One incarnation of a program. Client requests are held until it has replied to `init` and any other greeting."""
 
     def __init__(
-        self, context: Context, governor: TimeController, launch: Launch, greetings: Iterable[Mapping[str, Any]]
+        self, context: Context, controller: TimeController, launch: Launch, greetings: Iterable[Mapping[str, Any]]
     ) -> None:
-        self._id, self._governor, self._launch = context.id, governor, launch
+        self._id, self._controller, self._launch = context.id, controller, launch
         self._greetings = deque([{"type": "init", "node_id": context.id, "node_ids": context.peers}, *greetings])
         self._greeted = 0
         self._early: list[tuple[NodeId, Body]] = []
@@ -33,7 +33,7 @@ class ProgramNode:
     def on_start(self, out: Outbox, /) -> None:
         """Start the process."""
         with self._watched(out):
-            self._governor.start(self._launch)
+            self._controller.start(self._launch)
             self._greet(out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
@@ -43,13 +43,13 @@ class ProgramNode:
             self._early.append((sender, message))
             return
         with self._watched(out):
-            self._step(self._governor.line(sender, self._id, message), out)
+            self._step(self._controller.line(sender, self._id, message), out)
 
     def on_timer(self, name: str, out: Outbox, /) -> None:
         """Wake the process, send the next greeting, or report that it did not start."""
         with self._watched(out):
             if name == "wake":
-                self._step(self._governor.alarm(self._id), out)
+                self._step(self._controller.alarm(self._id), out)
             elif name == "greet":
                 self._greet(out)
             else:
@@ -65,24 +65,24 @@ class ProgramNode:
             raise
 
     def _greet(self, out: Outbox) -> None:
-        """Send the next greeting, or else the next held request. Each takes its own step, since any may crash the node."""
+        """Send the next greeting, or else the next held request: one per step, since any may be the last."""
         if self._greetings:
             out.set_timer("silence", GREETING_NS)
             self._step(
-                self._governor.line(GREETER, self._id, body_of({**self._greetings[0], "msg_id": self._greeted + 1})),
+                self._controller.line(GREETER, self._id, body_of({**self._greetings[0], "msg_id": self._greeted + 1})),
                 out,
             )
         elif self._early:
             out.set_timer("greet", 0)
             sender, body = self._early.pop(0)
-            self._step(self._governor.line(sender, self._id, body), out)
+            self._step(self._controller.line(sender, self._id, body), out)
 
     def _step(self, line: bytes, out: Outbox) -> None:
-        governor = self._governor
+        controller = self._controller
         try:
-            wake_ns = governor.step(line)
+            wake_ns = controller.step(line)
         finally:
-            sent, governor.sent = governor.sent, []
+            sent, controller.sent = controller.sent, []
             for to, body in sent:
                 self._send(to, body, out)
         if wake_ns is None:
@@ -92,14 +92,14 @@ class ProgramNode:
 
     def _send(self, to: NodeId, body: Body, out: Outbox) -> None:
         if to == GREETER:
-            self._answered(body, out)
+            self._on_greeting_reply(body, out)
             return
         try:
             out.send(to, body)
         except LookupError as error:
             raise Misbehaviour("unknown-destination", f"sent to {quoted(to)!r}, and nobody has that address") from error
 
-    def _answered(self, body: Body, out: Outbox) -> None:
+    def _on_greeting_reply(self, body: Body, out: Outbox) -> None:
         fields = body.fields
         if not self._greetings or fields.get("in_reply_to") in range(1, self._greeted + 1):
             return

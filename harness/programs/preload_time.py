@@ -27,7 +27,7 @@ def library() -> Path | None:
 
 
 class PreloadTime(TimeController):
-    """The library reports when all threads are blocked and until when, and receives the time whenever they may continue."""
+    """The library reports when all threads are blocked and until when. It receives the time when they resume."""
 
     has_clock = True
 
@@ -65,7 +65,7 @@ class PreloadTime(TimeController):
     def _wait_until_idle(self) -> int:
         """Wait until the program is idle, and return its next wake-up time."""
         child, before = self.child, None
-        for _ in self._patiently():
+        for _ in self._until_timeout():
             ready = child.wait(POLL_INTERVAL_S)
             if child.output in ready:
                 self._read()
@@ -77,7 +77,7 @@ class PreloadTime(TimeController):
                 if waits and waits == before and not any(wait.is_timed for wait in waits) and not child.wait(0):
                     raise UncontrolledTime("it waits where the preload library cannot see it")
                 before = waits
-        raise self._impatience("become idle")
+        raise self._timeout_error("become idle")
 
     def _read_wake_time(self) -> int | None:
         try:

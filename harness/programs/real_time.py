@@ -13,7 +13,7 @@ POLL_INTERVAL_NS: Final = MS
 """The interval at which each program's output is polled."""
 
 LAG_MAX_NS: Final = 10 * MS
-"""The maximum lag that the simulator catches up on. Catching up further would give programs less real time than is due."""
+"""The maximum lag that the simulator catches up on. More would give programs too little real time."""
 
 
 class Pace:
@@ -34,8 +34,8 @@ class Pace:
 class RealTime(TimeController):
     """Polls a program in real time. The run waits for its first output, because starting may be slow."""
 
-    def __init__(self, clock: Clock, patience_s: float, pace: Pace, *, takes_offer: bool) -> None:
-        super().__init__(clock, patience_s, takes_offer=takes_offer)
+    def __init__(self, clock: Clock, timeout_s: float, pace: Pace, *, takes_offer: bool) -> None:
+        super().__init__(clock, timeout_s, takes_offer=takes_offer)
         self._pace, self._is_starting = pace, True
 
     def step(self, line: bytes) -> int:
@@ -43,6 +43,6 @@ class RealTime(TimeController):
         self.child.write(line)
         if self._is_starting:
             self._is_starting = False
-            any(self.child.wait(POLL_INTERVAL_S) for _ in self._patiently())
+            any(self.child.wait(POLL_INTERVAL_S) for _ in self._until_timeout())
         self._read()
         return POLL_INTERVAL_NS - self._clock.monotonic_ns() % POLL_INTERVAL_NS

@@ -1,4 +1,4 @@
-"""The base class of the time modes for programs, and the cooperative mode, in which a program signals when it is idle."""
+"""The base class of time modes, and the cooperative mode, in which a program signals when it is idle."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class TimeController(ABC):
 
     Args:
         clock: The node's clock.
-        patience_s: The real-time limit for one step.
+        timeout_s: The real-time limit for one step.
         takes_offer: Whether to switch to cooperative time if the program supports it.
 
     Attributes:
@@ -46,10 +46,10 @@ class TimeController(ABC):
     has_clock: ClassVar[bool] = False
     """Whether the program reads the time from the node's simulated clock."""
 
-    def __init__(self, clock: Clock, patience_s: float, *, takes_offer: bool) -> None:
+    def __init__(self, clock: Clock, timeout_s: float, *, takes_offer: bool) -> None:
         self.child = Child()
         self.sent: list[tuple[str, Body]] = []
-        self._clock, self._patience_s, self._takes_offer = clock, patience_s, takes_offer
+        self._clock, self._timeout_s, self._takes_offer = clock, timeout_s, takes_offer
 
     def start(self, launch: Launch) -> None:
         self.child.start(launch, {})
@@ -58,7 +58,7 @@ class TimeController(ABC):
         """Encode a message as a line of input."""
         return f'{{"src":{json.dumps(body.src or sender)},"dest":"{receiver}","body":{body.json}}}\n'.encode()
 
-    def alarm(self, node: str) -> bytes:  # noqa: ARG002  # noqa: ARG002  # used by subclasses
+    def alarm(self, node: str) -> bytes:  # noqa: ARG002  # used by subclasses
         """Return the input to send when the program's wake-up time arrives."""
         return b""
 
@@ -84,17 +84,15 @@ class TimeController(ABC):
                 done = output
         return done
 
-    def _patiently(self) -> Iterator[None]:
+    def _until_timeout(self) -> Iterator[None]:
         """Yield repeatedly until the step timeout expires."""
         yield from (None, None, None)  # most steps end sooner, and the determinism guard makes clock reads slow
-        until = time.monotonic() + self._patience_s
+        until = time.monotonic() + self._timeout_s
         while time.monotonic() < until:
             yield
 
-    def _impatience(self, what: str) -> UncontrolledTime:
-        return UncontrolledTime(
-            f"it did not {what} within {self._patience_s:g} s (raise --step-timeout to wait longer)"
-        )
+    def _timeout_error(self, what: str) -> UncontrolledTime:
+        return UncontrolledTime(f"it did not {what} within {self._timeout_s:g} s (raise --step-timeout to wait longer)")
 
 
 class CooperativeTime(TimeController):
@@ -112,8 +110,8 @@ class CooperativeTime(TimeController):
 
     def step(self, line: bytes) -> int | None:
         self.child.write(line)
-        for _ in self._patiently():
+        for _ in self._until_timeout():
             if self.child.wait(0.001 if self.child.unsent else POLL_INTERVAL_S) and (done := self._read()):
                 return done.wake_after_ns
             self.child.write()
-        raise self._impatience('print {"done": true}')
+        raise self._timeout_error('print {"done": true}')

@@ -20,7 +20,7 @@ from .node import Server
 
 
 class CallThread:
-    """A thread for calls that may never return. Unlike an executor's threads, it does not prevent Python from exiting."""
+    """A thread for calls that may never return. Unlike an executor, it does not keep Python from exiting."""
 
     def __init__(self) -> None:
         self._calls: SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None] = SimpleQueue()
@@ -41,7 +41,7 @@ class CallThread:
             function, future = call
             try:
                 future.set_result(function())
-            except BaseException as error:  # noqa: BLE001  # noqa: BLE001  # re-raised by `Future.result`
+            except BaseException as error:  # noqa: BLE001  # re-raised by `Future.result`
                 future.set_exception(error)
 
 
@@ -74,7 +74,7 @@ class LiveClient:
     """One client. `results` holds the result of each successful operation, as text."""
 
     def __init__(self, ask: Callable[..., Any], model: Model[Any], recorder: Recorder, timeout_s: float) -> None:
-        self.answers: list[str] = []
+        self.results: list[str] = []
         self._ask, self._model, self._recorder, self._timeout_s = ask, model, recorder, timeout_s
         self._takes_server, self._thread = takes_server(ask), CallThread()
 
@@ -104,9 +104,9 @@ class LiveClient:
                     operation.result = result
         except UsageError as error:
             raise UsageError(f"the client's {planned.action}: {error}") from error
-        except Exception:  # noqa: BLE001  # noqa: BLE001  # the recorder has recorded the error
+        except Exception:  # noqa: BLE001  # the recorder has recorded the error
             return False
-        self.answers.append(format_result(result))
+        self.results.append(format_result(result))
         return True
 
     def _call(self, call: Call, server: Server) -> Any:

@@ -47,7 +47,7 @@ class ServerCluster:
     ) -> None:
         self.servers = tuple(node.server for node in world.nodes.values())
         self.folder = folder
-        self._world, self._ready, self._startup_s = world, ready, startup_s
+        self._targets, self._ready, self._startup_s = world, ready, startup_s
         self._runner = ServerRunner(world, folder)
 
     @property
@@ -68,7 +68,7 @@ class ServerCluster:
         deadline = time.monotonic() + self._startup_s
         for server in self.servers:
             while problem := self._why_not_ready(server, max(1.0, deadline - time.monotonic())):
-                for node in self._world.nodes.values():
+                for node in self._targets.nodes.values():
                     if not node.is_running() and node.deaths:
                         raise UsageError(node.deaths[-1])
                 if time.monotonic() > deadline:
@@ -89,7 +89,7 @@ class ServerCluster:
                 if not self._ready or in_background(self._ready, server).result(timeout_s)
                 else "`ready` returned false"
             )
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # a starting server may cause any exception
+        except Exception as error:  # noqa: BLE001  # a starting server may cause any exception
             return f"`ready` raised {describe(error)}"
 
     def can(self, fault: str) -> str:
@@ -110,9 +110,9 @@ class ServerCluster:
         for field in sorted(fields.keys() - set(Fault.__struct_fields__)):
             raise no_such("field", field, Fault.__struct_fields__, of="a fault")
         fault = _as_kind(Fault(fault=name, **fields))
-        self._world.check(fault)
+        self._targets.check(fault)
         self._runner.check_faults([fault.fault])
-        end = self._world.begin(self._world.resolved(fault))
+        end = self._targets.begin(self._targets.resolved(fault))
         try:
             yield
         finally:
@@ -181,7 +181,7 @@ class ServerCluster:
         final_ns = heal_ns + nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
             system=SYSTEM,
-            variant=Path(self._world.nodes["n1"].command[0]).name,
+            variant=Path(self._targets.nodes["n1"].command[0]).name,
             profile=faults if isinstance(faults, str) else "",
             seed=seed,
             nodes=len(self.servers),
@@ -190,7 +190,7 @@ class ServerCluster:
             phases=Phases(heal_ns, heal_ns, final_ns, final_ns + nanoseconds("recovery", recovery, least_ns=0)),
         )
         wanted = [name for name in names if name not in left_out]
-        drawn = draw_faults(plan, wanted, nanoseconds("interval", interval), has_leader=bool(self._world.leader))
+        drawn = draw_faults(plan, wanted, nanoseconds("interval", interval), has_leader=bool(self._targets.leader))
         plan = replace(
             plan,
             faults=tuple(drawn if isinstance(faults, str) else map(_as_kind, faults)),

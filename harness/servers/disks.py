@@ -16,7 +16,7 @@ from ...histories.errors import UsageError
 from .processes import ProcessSpec, ProcessTree, describe_log_tail
 
 SETTINGS: Final = """\
-faults = {{fifo_path = {orders}, fifo_path_completed = {answers}}}
+faults = {{fifo_path = {commands}, fifo_path_completed = {replies}}}
 cache = {{apply_eviction = false, simple = {{custom_size = {size}, blocks_per_page = 1}}}}
 """
 
@@ -43,7 +43,7 @@ def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -
         UsageError: lazyfs does not start or does not respond.
     """
     (folder / "synced").mkdir(parents=True)
-    log, pipes = folder / "lazyfs.log", {name: folder / name for name in ("orders", "answers")}
+    log, pipes = folder / "lazyfs.log", {name: folder / name for name in ("commands", "replies")}
     for pipe in pipes.values():
         os.mkfifo(pipe, 0o600)
     settings = {**pipes, "size": os.environ.get("UPHELD_LAZYFS_CACHE", "256mb")}
@@ -59,7 +59,7 @@ def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -
             raise UsageError(f"lazyfs did not respond within {timeout_s:g} s; {describe_log_tail(log)}")
         replies.readline()
 
-    with pipes["orders"].open("r+b", buffering=0) as commands, pipes["answers"].open("r+b", buffering=0) as replies:
+    with pipes["commands"].open("r+b", buffering=0) as commands, pipes["replies"].open("r+b", buffering=0) as replies:
         lazyfs = ProcessTree(
             ProcessSpec(command, folder, grace_s=0, afterwards=["fusermount3", "-uzq", str(mount)]), log
         )

@@ -149,8 +149,8 @@ def _partition(targets: FaultTargets, fault: Fault) -> EndFault:
     cut = PartitionRule(fault, targets.nodes)
     links = frozenset((one, other) for one, other in permutations(targets.nodes, 2) if cut.hits(one, other))
     if fault.mode == "slow":
-        return targets.network.proxy.obstruct(LinkFault(links, lambda _, sent: _late(sent, fault.amount_ns)))
-    return targets.network.proxy.obstruct(LinkFault(links, drops=fault.mode == "drop"))
+        return targets.network.proxy.inject(LinkFault(links, lambda _, sent: _late(sent, fault.amount_ns)))
+    return targets.network.proxy.inject(LinkFault(links, drops=fault.mode == "drop"))
 
 
 def _delay(targets: FaultTargets, fault: Fault) -> EndFault:
@@ -162,17 +162,17 @@ def _delay(targets: FaultTargets, fault: Fault) -> EndFault:
             fired = True
             await _late(sent, rng.between(1, fault.amount_ns))
 
-    undo = targets.network.proxy.obstruct(LinkFault(_links_of(targets, fault), detain))
+    undo = targets.network.proxy.inject(LinkFault(_links_of(targets, fault), detain))
     return lambda: undo() and fired
 
 
 def _reset(targets: FaultTargets, fault: Fault) -> EndFault:
-    return targets.network.proxy.obstruct(LinkFault(_links_of(targets, fault), resets=True))
+    return targets.network.proxy.inject(LinkFault(_links_of(targets, fault), resets=True))
 
 
 def _loss(targets: FaultTargets, fault: Fault) -> EndFault:
     lossy = LossyNetwork(fault.rate)
-    undo = targets.network.proxy.obstruct(
+    undo = targets.network.proxy.inject(
         LinkFault(_links_of(targets, fault), lambda piece, _: lossy.carry(piece or b"."))
     )
 

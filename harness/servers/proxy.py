@@ -50,7 +50,7 @@ class LinkProxy:
     """All links of a cluster, served by one thread."""
 
     def __init__(self) -> None:
-        self._obstacles: list[LinkFault] = []
+        self._faults: list[LinkFault] = []
         self._connections: dict[asyncio.Task[None], Links] = {}
         self._listeners: list[socket.socket] = []
         self._loop = asyncio.SelectorEventLoop()
@@ -76,17 +76,17 @@ class LinkProxy:
         self._loop.call_soon_threadsafe(self._loop.add_reader, listener, accept)
         return own
 
-    def obstruct(self, fault: LinkFault) -> Callable[[], bool]:
+    def inject(self, fault: LinkFault) -> Callable[[], bool]:
         """Activate a link fault. Return a function that deactivates it and reports whether it affected any traffic."""
 
         async def begin() -> None:
-            self._obstacles.append(fault)
+            self._faults.append(fault)
             hit = [task for task, links in self._connections.items() if fault.resets and links & fault.links]
             fault.met = bool(hit)
             await _cancel(hit)
 
         async def end() -> None:
-            self._obstacles.remove(fault)
+            self._faults.remove(fault)
             await _cancel(list(fault.detained))
 
         def undo() -> bool:
@@ -164,7 +164,7 @@ class LinkProxy:
     async def _pass(self, links: Links, chunk: bytes, sent: float) -> None:
         """Wait for each link fault in turn, including those activated in the meantime."""
         passed: list[LinkFault] = []
-        while fault := next((each for each in self._obstacles if each.links & links and each not in passed), None):
+        while fault := next((each for each in self._faults if each.links & links and each not in passed), None):
             passed.append(fault)
             fault.met = True
             if not fault.resets:

@@ -52,10 +52,10 @@ class LiveRun:
         self, targets: FaultTargets, plan: Plan, path: Path, header: Header, definite: tuple[type[BaseException], ...]
     ) -> None:
         self.faults: list[InjectedFault] = []
-        self.answers: list[str] = []
+        self.results: list[str] = []
         self.read: list[PlannedOperation] = []
         self.unread: list[PlannedOperation] = []
-        self.world, self.plan, self.path = targets, plan, path
+        self.targets, self.plan, self.path = targets, plan, path
         self._in_force: dict[int, EndFault] = {}
         self._stopped = threading.Event()
         self._agenda = sched.scheduler(self._now_ns, self._sleep)
@@ -91,7 +91,7 @@ class LiveRun:
             self._agenda.run()
             self._sleep(phases.heal_ns - self._now_ns())
             self._phase("heal")
-            for node in self.world.nodes.values():
+            for node in self.targets.nodes.values():
                 node.start()
             self._join()
             self._phase("quiet")
@@ -104,7 +104,7 @@ class LiveRun:
             self._recorder.close()
             for client in clients.values():
                 client.close()
-                self.answers += client.answers
+                self.results += client.results
             for end in self._in_force.values():
                 end()
 
@@ -128,10 +128,10 @@ class LiveRun:
     # --- faults
 
     def _begin(self, planned: Fault) -> None:
-        fault, number, heal_ns = self.world.resolved(planned), len(self.faults), self.plan.phases.heal_ns
+        fault, number, heal_ns = self.targets.resolved(planned), len(self.faults), self.plan.phases.heal_ns
         self.faults.append(InjectedFault(fault, self._now_ns()))
         self._recorder.event("nemesis", Kind.INFO, fault.fault, value=fault_targets(fault))
-        self._in_force[number] = self.world.begin(fault)
+        self._in_force[number] = self.targets.begin(fault)
         lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
         self._agenda.enterabs(min(heal_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end, (number,))
 
@@ -150,13 +150,13 @@ class LiveRun:
             if self._stopped.wait(max(0, early_ns) / SECOND):
                 return
             if early_ns > -OVERDUE_MAX_NS or planned is operations[0]:
-                client.perform(planned, self.world.nodes[planned.node].server)
+                client.perform(planned, self.targets.nodes[planned.node].server)
 
     def _read_finally(self, client: LiveClient, reads: Sequence[PlannedOperation]) -> None:
         """Retry each read, as a new operation, until it succeeds or the recovery time is over."""
         deadline_ns = self._now_ns() + self.plan.phases.end_ns - self.plan.phases.final_ns
         for number, planned in enumerate(reads):
-            while not client.perform(planned, self.world.nodes[planned.node].server):
+            while not client.perform(planned, self.targets.nodes[planned.node].server):
                 if self._now_ns() > deadline_ns or self._stopped.wait(RETRY_DELAY_NS / SECOND):
                     self.unread.extend(reads[number:])
                     return

@@ -147,7 +147,7 @@ def _hand_over(node: LiveNode) -> None:
 
 
 def _find_leader(leader: Callable[[Server], object], servers: Sequence[Server], timeout_s: float) -> str:
-    """Return the first server that claims to lead, or "" after the timeout. Polls, because an election may be running."""
+    """Return the first server that claims to lead, polling through any election, or "" on timeout."""
     deadline = time.monotonic() + timeout_s
     queries = {server: in_background(leader, server) for server in servers}
     while time.monotonic() < deadline:

@@ -60,7 +60,7 @@ def _start(request: dict[str, Any]) -> subprocess.Popen[bytes]:
     who: dict[str, Any] = {}
     if request["user"]:
         who = {"user": request["user"], "group": pwd.getpwnam(request["user"]).pw_gid, "extra_groups": []}
-    return subprocess.Popen(  # noqa: S603  # noqa: S603  # the user's command
+    return subprocess.Popen(  # noqa: S603  # the user's command
         request["command"],
         cwd=request["folder"],
         env=os.environ | request["environment"],

@@ -36,16 +36,16 @@ def check_run(run: LiveRun, question: Question, model: Model[Any], left_out: Map
     history, folder = read_history(run.path), run.path.parent
     reads = any(each.action not in acknowledgements(model) for each in run.plan.operations)
     verdict = _with_faults(
-        qualify_verdict(assess(history, question).verdict, history, run.answers, reads=reads), run, left_out
+        qualify_verdict(assess(history, question).verdict, history, run.results, reads=reads), run, left_out
     )
-    notes = run.world.network.bypasses[:1]
+    notes = run.targets.network.bypasses[:1]
     if notes:
         verdict = _make_undecided(verdict, "some traffic bypassed the proxy")
-    if run.world.leaderless:
+    if run.targets.leaderless:
         notes.append(
-            f"no server claimed to be leader, so n1 was the target of {', '.join(dict.fromkeys(run.world.leaderless))}"
+            f"no server claimed to be leader, so n1 was the target of {', '.join(dict.fromkeys(run.targets.leaderless))}"
         )
-    for node in run.world.nodes.values():
+    for node in run.targets.nodes.values():
         node.is_running()
         notes += node.deaths[:1]
     notes.append("this run used real time: the same plan may give another result")

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from ...histories.errors import UsageError
+from ...histories.errors import UsageError, no_such
 from ..faults import FAULTS
 from ..faults.membership import needs_operator
 from ..plan import LEADER, Fault, Plan
@@ -24,7 +24,7 @@ MESSAGE: Final = re.compile(r"([^>#]+)>([^>#]+)#[1-9]\d*")
 
 
 def check_plan(plan: Plan, system: System) -> None:
-    """Raise `UsageError` if `plan` is invalid for `system`. The caller has checked that its kinds of fault exist."""
+    """Raise `UsageError` if `plan` is invalid for `system`."""
     if plan.system != system.name:
         raise UsageError(f"the plan is for system {plan.system!r}, not {system.name!r}")
     if plan.nodes < 1:
@@ -49,7 +49,7 @@ def check_plan(plan: Plan, system: System) -> None:
 
 
 def _check_links(plan: Plan, services: Sequence[str]) -> None:
-    """Check link and message names. Messages are numbered from 1 per address, and each client incarnation has its own."""
+    """Check link and message names. Messages are numbered from 1 for each pair of addresses."""
     known = (*_names(plan), *services)
     for name, link in plan.links.items():
         ends = name.split(">")
@@ -95,6 +95,8 @@ def _check_membership(plan: Plan, system: System) -> None:
 
 
 def _check_fault(plan: Plan, fault: Fault) -> None:
+    if fault.fault not in FAULTS:
+        raise no_such("fault", fault.fault, FAULTS)
     if (fault.at_ns is None) == (fault.on is None):
         raise UsageError(f"a {fault.fault} needs exactly one of `at_ns` and `on`: {fault}")
     if min(fault.at_ns or 0, fault.undo_after_ns or 0) < 0 or (

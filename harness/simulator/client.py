@@ -23,7 +23,7 @@ class ClientIncarnation(Incarnation, Endpoint):
     """One incarnation of a client, with its own address and process (see `routes.Endpoint`).
 
     Attributes:
-        answering: The sender of the message that is being handled.
+        replying_node: The sender of the message that is being handled.
         requests: The message IDs that the current operation has sent.
     """
 
@@ -33,7 +33,7 @@ class ClientIncarnation(Incarnation, Endpoint):
         super().__init__(network, self, address, clock, session.failed)
         self.name = session.name
         self.life = self
-        self.answering: NodeId | None = None
+        self.replying_node: NodeId | None = None
         self.requests: set[int] = set()
         self._session = session
 
@@ -48,7 +48,7 @@ class ClientIncarnation(Incarnation, Endpoint):
     def complete(self, outcome: Outcome, result: Value = None, /) -> None:
         """Complete the operation, if it is still pending."""
         if not self.busy:
-            self._session.completed(KINDS.get(outcome) or Kind(outcome), freeze(result), self.answering)
+            self._session.completed(KINDS.get(outcome) or Kind(outcome), freeze(result), self.replying_node)
 
     def store(self, key: Key, value: Value | Message, /) -> None:
         """Do nothing: a client has no disk."""
@@ -67,14 +67,14 @@ class ClientIncarnation(Incarnation, Endpoint):
         """Start an operation that completes through `out`: this incarnation, or a `front.FrontOutbox`."""
         try:
             self.code.on_invoke(invocation, out)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
         """Handle a message. Any operation that it completes is attributed to its sender."""
-        self.answering = sender
+        self.replying_node = sender
         super().receive(sender, message)
-        self.answering = None
+        self.replying_node = None
 
 
 class Session:
@@ -87,15 +87,15 @@ class Session:
     def __init__(self, network: Network, name: str, factory: ClientFactory | None, first: str = "") -> None:
         self._network, self._kernel, self._factory = network, network.kernel, factory
         self.name, self._first = name, first or name
-        self._lives = 0
+        self._incarnations = 0
 
     @property
     def address(self) -> str:
         """The address of the current incarnation."""
-        return self._first if self._lives == 1 else f"{self._first}.{self._lives}"
+        return self._first if self._incarnations == 1 else f"{self._first}.{self._incarnations}"
 
     def _next_client(self) -> ClientIncarnation:
-        self._lives += 1
+        self._incarnations += 1
         assert self._factory is not None, "check_plan must reject a plan that needs a missing operator"
         life = ClientIncarnation(self._network, self, self.address)
         life.code = self._factory(self._kernel.context_of(life.address, life.clock))
@@ -113,6 +113,6 @@ class Session:
 
     def _crashed(self, who: str, error: Exception) -> str:
         """Record the exception as a crash and a finding, and return its type and location."""
-        why = self._kernel.find(who, error)
+        why = self._kernel.record_exception(who, error)
         self._kernel.note(who, "crash", (why,))
         return why

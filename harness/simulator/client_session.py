@@ -63,7 +63,7 @@ class ClientSession(Session):
     @property
     def process(self) -> int:
         """The process number in the history, which is unique to each incarnation of each client."""
-        return self._number + (self._lives - 1) * self._clients
+        return self._number + (self._incarnations - 1) * self._clients
 
     @property
     def done(self) -> bool:
@@ -72,7 +72,7 @@ class ClientSession(Session):
     def _new_incarnation(self) -> ClientIncarnation | FrontClient:
         if self._front is None:
             return self._next_client()
-        self._lives += 1
+        self._incarnations += 1
         return FrontClient(self._front, self)
 
     def plan_next(self) -> None:
@@ -92,7 +92,7 @@ class ClientSession(Session):
             return
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
-        self._open = PendingOperation(planned.action, key, kernel.in_force > 0)
+        self._open = PendingOperation(planned.action, key, kernel.active_faults > 0)
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
         self._deadline = kernel.now + kernel.plan.client_timeout_ns
         if not self._watched:

@@ -50,19 +50,19 @@ class NodeClock:
                 reading += off_ns
         return reading
 
-    def lasts(self, delay_ns: int) -> int:
+    def to_virtual_ns(self, delay_ns: int) -> int:
         """Return the virtual time that this clock needs to count `delay_ns`."""
         if self.rate_ppm != self._base_ppm:
             self._fired("clock-drift")
         return delay_ns * MILLION // self.rate_ppm
 
-    def put_off(self, kind: str, off: OffsetFunction) -> Callable[[], None]:
+    def add_offset(self, kind: str, off: OffsetFunction) -> Callable[[], None]:
         """Add an offset to the wall clock for a fault of this kind, and return a function that removes it."""
         entry = (kind, off)
         self._off.append(entry)
         return lambda: self._off.remove(entry)
 
-    def let_drift(self, rate_ppm: int) -> None:
+    def add_drift(self, rate_ppm: int) -> None:
         """Add a drift. The rates of all active drifts are multiplied."""
         self._drifts_ppm.append(rate_ppm)
         self._change_rate()

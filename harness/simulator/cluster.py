@@ -102,13 +102,13 @@ class Cluster:
 
     Attributes:
         machines: The machine of every node that has existed, by name.
-        tallies: Counters for the events that faults wait for, by node and event.
+        counters: Counters for the events that faults wait for, by node and event.
         operator: The client that changes membership.
     """
 
     def __init__(self, kernel: Kernel) -> None:
         self.kernel, self.network = kernel, Network(kernel)
-        self.tallies = {(fault.on.node, fault.on.event): EventCounter() for fault in kernel.plan.faults if fault.on}
+        self.counters = {(fault.on.node, fault.on.event): EventCounter() for fault in kernel.plan.faults if fault.on}
         self.machines: dict[str, Machine] = {}
         for name in kernel.plan.node_ids:
             self._install(name)
@@ -128,7 +128,7 @@ class Cluster:
         return [self.machines[name] for name in fault.nodes]
 
     def _install(self, name: str, disk: NodeDisk | None = None) -> Machine:
-        machine = self.machines[name] = Machine(self.network, name, self.tallies, disk)
+        machine = self.machines[name] = Machine(self.network, name, self.counters, disk)
         self.network.join(machine)
         return machine
 

@@ -62,4 +62,6 @@ class FrontOutbox:
         """Complete the operation, if it is still pending."""
         if self._life.alive and self._visitor.present is self:
             self._visitor.present = None
-            self._visitor.caller.completed(KINDS.get(outcome) or Kind(outcome), freeze(result), self._life.answering)
+            self._visitor.caller.completed(
+                KINDS.get(outcome) or Kind(outcome), freeze(result), self._life.replying_node
+            )

@@ -98,7 +98,7 @@ class Incarnation:
         except KeyError:
             timer = self._timers[name] = Timer(name)
         clock = self.clock
-        timer.due = due = self.kernel.now + (delay_ns if clock.rate_ppm == MILLION else clock.lasts(delay_ns))
+        timer.due = due = self.kernel.now + (delay_ns if clock.rate_ppm == MILLION else clock.to_virtual_ns(delay_ns))
         timer.sequence = self._sequence()
         if timer.entry == NEVER or due < timer.entry_due:
             self._enter(timer)
@@ -129,7 +129,7 @@ class Incarnation:
             return
         try:
             self.code.on_start(self)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
     def receive(self, sender: NodeId, message: Message) -> None:
@@ -138,10 +138,10 @@ class Incarnation:
             return
         try:
             self.code.on_message(sender, message, self)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
-    def _surface(self, timer: Timer, entry: int) -> None:
+    def _on_queue_entry(self, timer: Timer, entry: int) -> None:
         """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""
         if entry != timer.entry:
             return
@@ -151,11 +151,11 @@ class Incarnation:
         if timer.sequence != entry:
             self._enter(timer)
         else:
-            self._run_out(timer, entry)
+            self._expire(timer, entry)
 
-    def _run_out(self, timer: Timer, sequence: int) -> None:
+    def _expire(self, timer: Timer, sequence: int) -> None:
         if self.busy:
-            self.wait(self._run_out, timer, sequence)
+            self.wait(self._expire, timer, sequence)
             return
         if timer.sequence != sequence or timer.due == NEVER:
             return
@@ -168,14 +168,14 @@ class Incarnation:
             self.kernel.transport(self.address, "timer", name)
         try:
             self.code.on_timer(name, self)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a handler is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a handler is a finding
             self._raised(error)
 
     # --- internals
 
     def _enter(self, timer: Timer) -> None:
         timer.entry, timer.entry_due = timer.sequence, timer.due
-        heappush(self._agenda, (timer.due, timer.sequence, self._surface, timer, timer.sequence))
+        heappush(self._agenda, (timer.due, timer.sequence, self._on_queue_entry, timer, timer.sequence))
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an input while `busy` is set. The base class drops it, because it is only busy after it has ended."""

@@ -47,7 +47,7 @@ class Kernel:
         agenda: The event queue, a heap.
         sequence: Returns the next sequence number, which orders simultaneous events.
         full: Whether the trace also records messages and timers.
-        in_force: The number of active faults.
+        active_faults: The number of active faults.
         history, notes, findings, fired, busy, order, stopped: The recorded results; see `run.Run`.
     """
 
@@ -57,7 +57,7 @@ class Kernel:
         self.plan, self.variant, self.full = plan, variant, full
         self.settings = {**variant.settings, **plan.settings}
         self.members = plan.node_ids
-        self.now = self.in_force = 0
+        self.now = self.active_faults = 0
         self.agenda: list[Entry] = []
         self.sequence = count().__next__
         self.order = array("q")
@@ -120,7 +120,7 @@ class Kernel:
         rng = SeededRng(stream(self.plan.seed, "dice", address))
         return Context(id=address, peers=self.members, clock=clock, dice=rng, settings=self.settings)
 
-    def find(self, who: str, error: Exception) -> str:
+    def record_exception(self, who: str, error: Exception) -> str:
         """Record an exception in node or client code as a finding, and return its type and location."""
         what, where = type(error).__name__, locate_error(error)
         self.findings.append(f"{who} at {self.now} ns: {what}: {error} ({where})")

@@ -62,25 +62,25 @@ class Machine(Endpoint):
         self._changes: list[DiskChange] = []
         self._pauses = 0
         self._tears = SeededRng(stream(plan.seed, "torn", name))
-        self._lives = 0
+        self._incarnations = 0
         self._new_incarnation()
 
     # --- incarnations
 
     def _new_incarnation(self) -> None:
-        self.life = NodeIncarnation(self._network, self, self.clock, self.disk_as_seen, self.failed)
+        self.life = NodeIncarnation(self._network, self, self.clock, self.disk_view, self.failed)
         for _ in range(self._pauses):
             self.life.hold()
         for (node, event), tally in self._tallies.items():
             if node in {self.name, "*"}:
-                count_events(self.life, event, partial(tally.tell, self.name))
+                count_events(self.life, event, partial(tally.record, self.name))
         self.receive = self.life.receive
 
     def boot(self) -> None:
         """Create the node from the contents of its disk, and schedule its start."""
         kernel = self.kernel
-        self._lives += 1
-        kernel.note(self.name, "start" if self._lives == 1 else "restart", ())
+        self._incarnations += 1
+        kernel.note(self.name, "start" if self._incarnations == 1 else "restart", ())
         for do in self.at_start:
             do()
         if not self.life.alive:
@@ -89,14 +89,14 @@ class Machine(Endpoint):
             id=self.name,
             peers=kernel.plan.node_ids,
             clock=self.clock,
-            dice=SeededRng(stream(kernel.plan.seed, "dice", f"{self.name}/{self._lives}")),
+            dice=SeededRng(stream(kernel.plan.seed, "dice", f"{self.name}/{self._incarnations}")),
             stored=self.disk.stored,
             damaged=self.disk.damaged,
             settings=kernel.settings,
         )
         try:
             self.life.code = kernel.variant.nodes(context)
-        except Exception as error:  # noqa: BLE001  # noqa: BLE001  # any exception in a factory is a finding
+        except Exception as error:  # noqa: BLE001  # any exception in a factory is a finding
             self.failed(error)
             return
         self._apply_slowdown()
@@ -143,7 +143,7 @@ class Machine(Endpoint):
 
     def failed(self, error: Exception) -> None:
         """Record an exception in the node's code as a finding, and crash the node."""
-        self.crash(self.kernel.find(self.name, error))
+        self.crash(self.kernel.record_exception(self.name, error))
 
     # --- faults
 
@@ -177,9 +177,9 @@ class Machine(Endpoint):
         if self.work_ns and not isinstance(self.life.code, SlowedCode):
             self.life.code = SlowedCode(self.life.code)
 
-    def let_drift(self, rate_ppm: int) -> Undo:
+    def add_drift(self, rate_ppm: int) -> Undo:
         """Change the rate of the clocks, and of the running timers."""
-        self._retimed(self.clock.let_drift, rate_ppm)
+        self._retimed(self.clock.add_drift, rate_ppm)
         return lambda: self._retimed(self.clock.end_drift, rate_ppm)
 
     def _retimed(self, change: Callable[[int], None], rate_ppm: int) -> None:
@@ -191,7 +191,7 @@ class Machine(Endpoint):
     # --- the disk
 
     @property
-    def disk_as_seen(self) -> DiskView:
+    def disk_view(self) -> DiskView:
         """The disk as the node sees it, with the wrappers of all active faults."""
         seen: DiskView = self.disk
         for change in self._changes:
@@ -201,11 +201,11 @@ class Machine(Endpoint):
     def change_disk(self, change: DiskChange) -> Undo:
         """Wrap the disk with `change`, and return a function that removes the wrapper."""
         self._changes.append(change)
-        self.life.disk = self.disk_as_seen
+        self.life.disk = self.disk_view
 
         def undo() -> None:
             self._changes.remove(change)
-            self.life.disk = self.disk_as_seen
+            self.life.disk = self.disk_view
 
         return undo
 

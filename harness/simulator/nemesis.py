@@ -33,8 +33,8 @@ class Nemesis:
         self._undo: dict[int, tuple[Fault, Undo]] = {}
         for number, fault in enumerate(self._kernel.plan.faults):
             if fault.on is not None:
-                tally = cluster.tallies[fault.on.node, fault.on.event]
-                tally.await_time(fault.on.k, partial(self._begin_at, number, fault))
+                tally = cluster.counters[fault.on.node, fault.on.event]
+                tally.on_count(fault.on.k, partial(self._begin_at, number, fault))
 
     def prepare(self) -> None:
         """Schedule the faults that have a start time."""
@@ -56,7 +56,7 @@ class Nemesis:
             return
         self.began_ns[number] = self._kernel.now
         self._record(hit.fault, fault_targets(hit))
-        self._kernel.in_force += 1
+        self._kernel.active_faults += 1
         self._undo[number] = hit, self._actions[hit.fault](self._cluster, hit)
         if hit.undo_after_ns is not None:
             self._kernel.at(self._kernel.now + hit.undo_after_ns, self._end, number)
@@ -66,7 +66,7 @@ class Nemesis:
         if found is None:
             return
         fault, undo = found
-        self._kernel.in_force -= 1
+        self._kernel.active_faults -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
             self._record(f"undo-{fault.fault}", fault_targets(fault))
         undo()

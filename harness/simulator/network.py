@@ -78,7 +78,7 @@ class Network:
                 for message, delivery in self._plan.deliveries.items()
                 if message.startswith(f"{ends}#")
             },
-            always=rules_of(link, (sender.name, receiver.name), self.kernel, self.go_on),
+            always=rules_of(link, (sender.name, receiver.name), self.kernel, self.forward),
             fifo=link.fifo,
         )
         self._apply(route)
@@ -86,7 +86,7 @@ class Network:
 
     # --- rules
 
-    def put_in_force(self, rule: Rule) -> Callable[[], None]:
+    def activate(self, rule: Rule) -> Callable[[], None]:
         """Activate a rule, and return a function that deactivates it."""
         self._rules.append(rule)
         self._apply_where_hit(rule)
@@ -104,7 +104,7 @@ class Network:
 
     def _apply(self, route: Route) -> None:
         hit = (rule for rule in self._rules if rule.hits(route.sender.name, route.receiver.name))
-        route.rules = tuple(sorted((*route.always, *hit), key=attrgetter("turn")))
+        route.rules = tuple(sorted((*route.always, *hit), key=attrgetter("stage")))
         route.watchers = tuple(rule for rule in route.rules if rule.watches)
         route.is_simple = not (route.deliveries or route.watchers or self.kernel.full)
         route.plain = route.is_simple and not (route.rules or route.fifo)
@@ -123,12 +123,12 @@ class Network:
         arrival = now + route.delays[bits & DELAY_BITS]
         for rule in route.rules:
             if bits >> rule.shift & rule.mask < rule.limit:
-                if rule.turn is DELAY:
+                if rule.stage is DELAY:
                     late_ns = rule.late_ns(bits)
                     arrival += late_ns
                     if late_ns and arrival > now + route.floor_ns(now):
                         fired[rule.kind] += 1
-                elif rule.turn is LOSE:
+                elif rule.stage is LOSE:
                     fired[rule.kind] += 1
                     return
                 else:
@@ -150,7 +150,7 @@ class Network:
 
     def decide(self, flight: InFlight) -> None:
         """Apply the rules to a message that was just sent or was released by a partition."""
-        route, bits = flight.route, flight.luck
+        route, bits = flight.route, flight.bits
         delivery = route.deliveries.get(flight.number)
         if delivery is not None:
             self._as_planned(flight, delivery)
@@ -169,16 +169,16 @@ class Network:
                     return
         for rule in route.watchers:
             rule.sent(flight)
-        self.go_on(flight)
+        self.forward(flight)
 
     def _as_planned(self, flight: InFlight, delivery: Delivery) -> None:
         flight.override(delivery)
         if flight.why:
             self._dropped(flight, flight.why)
         for delay in flight.delays:
-            self._under_way(flight, self.kernel.now + delay)
+            self._schedule_arrival(flight, self.kernel.now + delay)
 
-    def go_on(self, flight: InFlight) -> None:
+    def forward(self, flight: InFlight) -> None:
         """Pass the message to its next bandwidth queue, or schedule its arrival if none is left."""
         if flight.lines:
             line, *rest = flight.lines
@@ -188,9 +188,9 @@ class Network:
         route = flight.route
         for delay in flight.delays:
             arrival = self.kernel.now + delay
-            self._under_way(flight, route.in_order(arrival) if route.fifo else arrival)
+            self._schedule_arrival(flight, route.in_order(arrival) if route.fifo else arrival)
 
-    def _under_way(self, flight: InFlight, arrival: int) -> None:
+    def _schedule_arrival(self, flight: InFlight, arrival: int) -> None:
         if self.kernel.full or flight.route.watchers:
             self.kernel.at(arrival, self._arrive, flight, None)
         else:

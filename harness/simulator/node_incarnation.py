@@ -94,7 +94,7 @@ class NodeIncarnation(Incarnation):
             step, arguments = (self._effects or self._inputs).popleft()
             try:
                 step(*arguments)
-            except Exception as error:  # noqa: BLE001  # noqa: BLE001  # treated as an exception in the handler
+            except Exception as error:  # noqa: BLE001  # treated as an exception in the handler
                 self._raised(error)
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
@@ -158,11 +158,11 @@ class EventCounter:
         self._waiting: dict[int, list[Callable[[str], None]]] = {}
         self._count = 0
 
-    def await_time(self, k: int, act: Callable[[str], None]) -> None:
+    def on_count(self, k: int, act: Callable[[str], None]) -> None:
         """Call `act` with the node at which the k-th occurrence happens."""
         self._waiting.setdefault(k, []).append(act)
 
-    def tell(self, node: str) -> None:
+    def record(self, node: str) -> None:
         """Count an occurrence at `node`."""
         self._count += 1
         for act in self._waiting.get(self._count, ()):

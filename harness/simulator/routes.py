@@ -68,7 +68,7 @@ class Rule:
         watches: Whether `sent` and `arrived` are called for each message.
     """
 
-    turn: ClassVar[Stage]
+    stage: ClassVar[Stage]
     watches: ClassVar[bool] = False
     kind: str
     shift: int
@@ -83,7 +83,7 @@ class Rule:
         """Apply the rule to a selected message that has not been dropped, and return whether it had an effect."""
         raise NotImplementedError
 
-    def late_ns(self, bits: int) -> int:  # noqa: ARG002  # noqa: ARG002  # used by subclasses
+    def late_ns(self, bits: int) -> int:  # noqa: ARG002  # used by subclasses
         """Return the extra delay of a selected message. It is 0 except in the DELAY stage."""
         return 0
 
@@ -130,7 +130,7 @@ class Route:
 
     def in_order(self, time: int) -> int:
         """Return the arrival time on a FIFO link: `time`, or the previous arrival if that is later."""
-        if time > self._last_ns:  # noqa: PLR1730  # noqa: PLR1730  # calling `max` is too slow on this hot path
+        if time > self._last_ns:  # noqa: PLR1730  # calling `max` is too slow on this hot path
             self._last_ns = time
         return self._last_ns
 
@@ -158,7 +158,7 @@ class InFlight:
     route: Route
     number: int
     receiver: Receiver
-    luck: int
+    bits: int
     message: Message
     message_id: int
     delays: list[int] = field(default_factory=list)
@@ -173,7 +173,7 @@ class InFlight:
         """Whether a copy arrives later than FIFO order alone requires."""
         return max(self.delays) > self.floor_ns
 
-    def put_off(self, by_ns: int) -> bool:
+    def add_delay(self, by_ns: int) -> bool:
         """Delay all copies, and return whether any arrives later as a result."""
         self.delays = [delay + by_ns for delay in self.delays]
         return by_ns > 0 and self.is_late

@@ -59,7 +59,7 @@ def uniform_delay(amount_ns: int, random_bits: int) -> int:
 class LinkRule(Rule):
     """A rule for all links to or from a fault's nodes. If it has a bit field, it applies with probability `rate`."""
 
-    turn = Stage.CHANGE
+    stage = Stage.CHANGE
     bits: ClassVar[Bits] = ALWAYS
 
     def __init__(self, fault: Fault) -> None:
@@ -75,7 +75,7 @@ class LinkRule(Rule):
 class Loss(LinkRule):
     """Drops a message."""
 
-    turn = Stage.LOSE
+    stage = Stage.LOSE
     bits = LOSS
 
     def change(self, flight: InFlight) -> bool:
@@ -89,18 +89,18 @@ class Duplication(LinkRule):
     bits = DUPLICATE
 
     def change(self, flight: InFlight) -> bool:
-        flight.delays.append(flight.delays[0] + uniform_delay(self._amount_ns, flight.luck))
+        flight.delays.append(flight.delays[0] + uniform_delay(self._amount_ns, flight.bits))
         return True
 
 
 class UniformDelay(LinkRule):
     """Adds a uniform delay of up to `amount_ns`, so that other messages may overtake."""
 
-    turn = Stage.DELAY
+    stage = Stage.DELAY
     bits = LATE
 
     def change(self, flight: InFlight) -> bool:
-        return flight.put_off(self.late_ns(flight.luck))
+        return flight.add_delay(self.late_ns(flight.bits))
 
     def late_ns(self, random_bits: int) -> int:
         return uniform_delay(self._amount_ns, random_bits)
@@ -127,7 +127,7 @@ class PartitionRule(Rule):
     """
 
     shift, mask, limit = ALWAYS.shift, ALWAYS.mask, 1
-    turn = Stage.LOSE
+    stage = Stage.LOSE
 
     def __init__(self, fault: Fault, nodes: Collection[str]) -> None:
         self.kind, self._nodes = fault.fault, nodes
@@ -156,7 +156,7 @@ class PartitionRule(Rule):
 class HoldingPartition(PartitionRule):
     """A partition that holds messages until it ends. They are then sent again, subject to the other rules."""
 
-    turn = Stage.HOLD
+    stage = Stage.HOLD
 
     def __init__(self, fault: Fault, nodes: Collection[str], decide: Callable[[InFlight], None]) -> None:
         super().__init__(fault, nodes)
@@ -176,10 +176,10 @@ class HoldingPartition(PartitionRule):
 class SlowPartition(PartitionRule):
     """A partition that delays messages by `amount_ns` instead of dropping them."""
 
-    turn = Stage.DELAY
+    stage = Stage.DELAY
 
     def change(self, flight: InFlight) -> bool:
-        return flight.put_off(self._amount_ns)
+        return flight.add_delay(self._amount_ns)
 
-    def late_ns(self, random_bits: int) -> int:  # noqa: ARG002  # noqa: ARG002  # the delay is constant
+    def late_ns(self, random_bits: int) -> int:  # noqa: ARG002  # the delay is constant
         return self._amount_ns

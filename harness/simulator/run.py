@@ -15,7 +15,6 @@ from typing import Any, Final, Literal
 import msgspec
 import numpy as np
 
-from ...histories.errors import no_such
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
@@ -160,7 +159,7 @@ class Simulator(PlanRunner[Plan, Run]):
     """Runs plans for one system in virtual time. The fields are the arguments of `run_plan`."""
 
     name = "simulator"
-    faults = tuple(ACTIONS)
+    faults = frozenset(ACTIONS)
 
     system: System
     trace: Literal["notes", "full"] = "notes"
@@ -169,10 +168,8 @@ class Simulator(PlanRunner[Plan, Run]):
 
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
-        for fault in plan.faults:
-            if self.why_unsupported(fault.fault):
-                raise no_such("fault", fault.fault, self.faults)
         check_plan(plan, self.system)
+        self.check_faults(fault.fault for fault in plan.faults)
         variant = self.system.variant(plan.variant, plan.mutants)
         with collector_paused(), fenced(plan, (variant.nodes, variant.client, variant.operator)):
             events = HistoryBuilder() if self.history is None else self.history

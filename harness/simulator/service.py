@@ -26,4 +26,4 @@ class ServiceIncarnation(Incarnation, Endpoint):
 
 
 def _failed(kernel: Kernel, address: str, error: Exception) -> None:
-    kernel.find(address, error)
+    kernel.record_exception(address, error)

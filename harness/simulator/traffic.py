@@ -29,7 +29,7 @@ class QueueLimit(LinkRule):
     not count. Messages held by a partition count from the end of the partition.
     """
 
-    turn = Stage.ADMIT
+    stage = Stage.ADMIT
     watches: ClassVar[bool] = True
 
     def __init__(self, fault: Fault) -> None:
@@ -119,7 +119,7 @@ class Reordering(LinkRule):
 
     def change(self, flight: InFlight) -> bool:
         """Mark the message if it is selected. Whether it must wait is only known when it arrives."""
-        if OVERTAKEN.of(remix(flight.luck)) < self._below and not flight.route.fifo:
+        if OVERTAKEN.of(remix(flight.bits)) < self._below and not flight.route.fifo:
             flight.waits = self._holds
         return False
 

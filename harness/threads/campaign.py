@@ -79,7 +79,7 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     testbed: Testbed
 
     def run(self, plan: StressPlan, /) -> CheckedRun:
-        return self.testbed.told(self.testbed.run(plan.operations, script_of(plan.switches)))
+        return self.testbed.explain(self.testbed.run(plan.operations, script_of(plan.switches)))
 
     @classmethod
     def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
@@ -130,7 +130,7 @@ def stress(
             return testbed.run(program, _random_script(rng), is_usual=is_usual)
 
         coverage = Coverage(testbed.subject)
-        checked, number = testbed.rehearse(), 0
+        checked, number = testbed.run_sequentially(), 0
         coverage.error = checked.execution.refused
         while number < runs and not isinstance(checked.verdict, Refuted):
             checked, number = run_random(number), number + 1
@@ -143,7 +143,7 @@ def stress(
                 others = (run_random(number + more, is_usual=True) for more in range(GIL_RUNS_MAX))
                 usual = next((testbed.shrink(other) for other in others if isinstance(other.verdict, Refuted)), None)
                 small = _simpler(small, usual)
-            return _report_failure(testbed.told(small), testbed, number, store)
+            return _report_failure(testbed.explain(small), testbed, number, store)
     return StressResult(verdict=coverage.verdict(threads=threads), runs=number)
 
 
@@ -159,7 +159,7 @@ def replay(path: Path) -> StressResult:
             f"{path}: cannot replay an object whose factory is local to a function; define it at module level"
         )
     with prepare_testbed(plan.factory, plan.model, plan.calls, plan.invoke or None) as testbed:
-        testbed.rehearse()
+        testbed.run_sequentially()
         checked = ThreadsWorld(testbed).run(plan)
     coverage, threads = Coverage(testbed.subject), len({operation.thread for operation in plan.operations})
     coverage.add(checked)

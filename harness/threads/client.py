@@ -90,10 +90,10 @@ def _run_client(subject: Subject, recorder: Recorder, schedule: Sequence[ThreadO
                 process=planned.thread, action=planned.action, key=planned.key, argument=argument
             ) as operation:
                 result = subject.perform(None, call)
-                operation.result = subject.answer(planned.action, result)
+                operation.result = subject.to_value(planned.action, result)
         except UsageError:
             raise
-        except Exception:  # noqa: BLE001, S112  # noqa: BLE001, S112  # the recorder has recorded the error
+        except Exception:  # noqa: BLE001, S112  # the recorder has recorded the error
             continue
         results.append(format_result(result))
     return results
@@ -110,7 +110,7 @@ def format_result(result: Any) -> str:
     """Return a canonical string for a result, so that equal results compare equal."""
     try:
         return to_json(freeze(result))
-    except Exception:  # noqa: BLE001  # noqa: BLE001  # an acknowledgment may be any object
+    except Exception:  # noqa: BLE001  # an acknowledgment may be any object
         return repr(result)
 
 

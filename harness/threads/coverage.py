@@ -35,10 +35,10 @@ class Coverage:
     switches: int = 0
     done: set[str] = field(default_factory=set)
     entered: set[str] = field(default_factory=set)
-    is_answered: bool = False
+    has_result: bool = False
     error: str = ""
     away: str = ""
-    doubt: str = ""
+    undecided_reason: str = ""
     open: int = 0
     hanging: int = 0
 
@@ -52,13 +52,13 @@ class Coverage:
         for event in execution.events:
             if event.kind is Kind.OK and event.error is None:
                 self.done.add(event.action)
-                self.is_answered = self.is_answered or not (isinstance(event.value, Missing) or event.value is None)
+                self.has_result = self.has_result or not (isinstance(event.value, Missing) or event.value is None)
         self.error = self.error or execution.refused
         self.away = self.away or execution.away
         if isinstance(checked.verdict, Undecided):
             self.open += 1
             self.hanging += bool(execution.stuck)
-            self.doubt = self.doubt or checked.verdict.reason
+            self.undecided_reason = self.undecided_reason or checked.verdict.reason
 
     def verdict(self, *, threads: int, more: str = "Make more runs: --runs 1000") -> Upheld | Undecided:
         """Return upheld if the runs could have failed. The verdict counts the schedules tried; it is not a proof.
@@ -77,7 +77,7 @@ class Coverage:
         }
         if vacuous_reason or self.hanging or (self.open and self.open == self.runs):
             return Undecided(
-                f"nothing was proven: {vacuous_reason}" if vacuous_reason else self.doubt,
+                f"nothing was proven: {vacuous_reason}" if vacuous_reason else self.undecided_reason,
                 is_vacuous=bool(vacuous_reason),
                 **fields,
             )
@@ -91,7 +91,7 @@ class Coverage:
             return "no run was made. Set the number of runs: --runs 1000"
         if not self.done:
             return f"no operation of {name} succeeded{first}. Pass a factory for a working object, or adapt it with --invoke"
-        if not self.is_answered:
+        if not self.has_result:
             reads = " or ".join(action for action in self.subject.actions if action not in writes)
             return f"{name} never returned a result that could be wrong{first}. Name a method that reads its state: --call {reads}=METHOD"
         if not self.done.intersection(writes) and writes.keys() & set(self.subject.actions):
@@ -120,5 +120,5 @@ class Coverage:
         if self.away:
             notes.append(f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.away}")
         if self.open:
-            notes.append(f"{self.open} of {self.runs} runs could not be checked: {self.doubt}")
+            notes.append(f"{self.open} of {self.runs} runs could not be checked: {self.undecided_reason}")
         return notes

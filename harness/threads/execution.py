@@ -27,12 +27,12 @@ class Raised:
         where: The location in the user's code.
     """
 
-    asked: ThreadOperation
+    operation: ThreadOperation
     error: BaseException
     where: str
 
     def __str__(self) -> str:
-        return f"thread {self.asked.thread}: {self.asked.action} raises {format_error(self.error)}{self.where}"
+        return f"thread {self.operation.thread}: {self.operation.action} raises {format_error(self.error)}{self.where}"
 
 
 @dataclass
@@ -99,7 +99,7 @@ class _Run:
         """Create the object under the scheduler, because it may start its own threads."""
         try:
             self._instance = self.subject.make()
-        except BaseException as problem:  # noqa: BLE001  # noqa: BLE001  # re-raised in the main thread
+        except BaseException as problem:  # noqa: BLE001  # re-raised in the main thread
             self._end_if_over(problem)
             self._problem = problem
 
@@ -125,11 +125,11 @@ class _Run:
             finally:
                 if thread.step > 1:  # the first switch point precedes the operation
                     self.result.entered.add(operation.action)
-            value = self.subject.answer(operation.action, result)
+            value = self.subject.to_value(operation.action, result)
         except UsageError as problem:
             self._problem = problem
             return False
-        except BaseException as error:  # noqa: BLE001  # noqa: BLE001  # raised by the object, so it is part of the history
+        except BaseException as error:  # noqa: BLE001  # raised by the object, so it is part of the history
             self._end_if_over(error)
             return self._raised(operation, error)
         self._record(operation, Kind.OK, value=value)

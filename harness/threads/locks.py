@@ -88,14 +88,14 @@ class VisibleLock:
         self.release = self._lock.release
         self.locked = self._lock.locked
 
-    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:  # noqa: FBT001, FBT002  # noqa: FBT001, FBT002  # the signature of `threading.Lock`
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:  # noqa: FBT001, FBT002  # the signature of `threading.Lock`
         waiter = WAITERS.get(_thread.get_ident())
         if waiter is None:
             return self._lock.acquire(blocking, timeout)
         while not self._lock.acquire(blocking=False):
             if not blocking or not waiter.wait_for(self, None if timeout < 0 else timeout):
                 return False
-        self.taken = waiter, waiter.place(sys._getframe())  # noqa: SLF001  # noqa: SLF001  # the only fast way to get the current frame
+        self.taken = waiter, waiter.place(sys._getframe())  # noqa: SLF001  # the only fast way to get the current frame
         return True
 
     def reset(self, *, is_taken: bool) -> None:
@@ -113,7 +113,7 @@ class VisibleLock:
         self.release()
 
     def _at_fork_reinit(self) -> None:
-        self.__init__()  # type: ignore[misc]  # type: ignore[misc]  # `threading` expects a fresh lock after a fork
+        self.__init__()  # type: ignore[misc]  # `threading` expects a fresh lock after a fork
 
 
 def sleep(duration_s: float) -> None:
@@ -147,7 +147,7 @@ def launch(body: Callable[[], None]) -> int:
     return REAL_START(body, ())
 
 
-def start_joinable(function: Callable[[], object], handle: Any = None, daemon: bool = True) -> Any:  # noqa: FBT001, FBT002  # noqa: FBT001, FBT002  # the signature in `_thread`
+def start_joinable(function: Callable[[], object], handle: Any = None, daemon: bool = True) -> Any:  # noqa: FBT001, FBT002  # the signature in `_thread`
     """Replace `_thread.start_joinable_thread`, which `threading` uses since Python 3.13."""
     waiter = WAITERS.get(_thread.get_ident())
     real = partial(REAL_JOINABLE, handle=handle, daemon=daemon)
@@ -163,14 +163,14 @@ def sentinel() -> Any:
 REPLACEMENTS: Final[Sequence[tuple[Any, Any]]] = (
     (REAL_LOCK, VisibleLock),
     (threading.Lock, VisibleLock),
-    (threading.RLock, threading._RLock),  # noqa: SLF001  # noqa: SLF001  # the Python version, which is built on a plain lock
+    (threading.RLock, threading._RLock),  # noqa: SLF001  # the Python version, which is built on a plain lock
     (REAL_SLEEP, sleep),
     (REAL_MONOTONIC, monotonic),
     (REAL_TIME, now),
     (REAL_START, start),
     (REAL_JOINABLE, start_joinable),
     (REAL_SENTINEL, sentinel),
-    (queue.SimpleQueue, queue._PySimpleQueue),  # type: ignore[attr-defined]  # noqa: SLF001  # type: ignore[attr-defined]  # noqa: SLF001  # the Python version
+    (queue.SimpleQueue, queue._PySimpleQueue),  # type: ignore[attr-defined]  # noqa: SLF001  # the Python version
 )
 
 
@@ -222,7 +222,7 @@ def _ignore_system_exit(hook: Callable[[Any], object], arguments: Any) -> None:
 @contextmanager
 def patch_modules(substitute: Substitute, modules: Iterable[ModuleType]) -> Iterator[None]:
     """Patch `threading`, `queue`, `time` and `modules` to use the replacements for the duration of the block."""
-    handlers = [vars(handler) for handler in (each() for each in logging._handlerList) if handler]  # type: ignore[attr-defined]  # noqa: SLF001  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
+    handlers = [vars(handler) for handler in (each() for each in logging._handlerList) if handler]  # type: ignore[attr-defined]  # noqa: SLF001  # handlers call user code while holding their locks
     places = [vars(module) for module in (threading, queue, time, *modules)]
     before: list[tuple[dict[str, Any], str, Any]] = [(vars(threading), "excepthook", threading.excepthook)]
     threading.excepthook = partial(_ignore_system_exit, threading.excepthook)

@@ -80,7 +80,7 @@ class Points:
     def __init__(self) -> None:
         self._known: dict[int, tuple[CodeType, dict[int, Point] | None]] = {}
 
-    def look_into(self, instance: object) -> None:
+    def include(self, instance: object) -> None:
         """Include the object's class and its base classes, even if they belong to the standard library."""
         for each in type(instance).__mro__:
             for code in codes(vars(each).values()):
@@ -95,7 +95,7 @@ class Points:
             self._known[id(code)] = code, found  # holds the code, so that its id is not reused
             return found
 
-    def words(self, place: Place) -> str:
+    def describe(self, place: Place) -> str:
         """Describe a switch point, as in `counter.py:12 (self.total = total + 1), before it sets .total`."""
         return f"{_line(place)}, before it {self.at(place).does}"
 

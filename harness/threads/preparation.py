@@ -54,12 +54,12 @@ def prepare_testbed(
         instance, other = _create_instance(make, points), _create_instance(make, points)
         surroundings.restore()
         surroundings.reach(type(instance), instance if other is instance else None)
-        points.look_into(instance)
+        points.include(instance)
         yield Testbed(
             subject=make_subject(make, instance, resolved_model, calls, performs),
             points=points,
             blank=blank,
-            surroundings=surroundings,
+            shared_state=surroundings,
         )
 
 
@@ -71,7 +71,7 @@ def _create_instance(make: Callable[[], Any], points: Points) -> Any:
     def body(_thread: Thread) -> None:
         try:
             instances.append(make())
-        except Exception as problem:  # noqa: BLE001  # noqa: BLE001  # re-raised below, in the main thread
+        except Exception as problem:  # noqa: BLE001  # re-raised below, in the main thread
             problems.append(problem)
 
     scheduler = Scheduler(lambda *_: None, points)
@@ -82,7 +82,7 @@ def _create_instance(make: Callable[[], Any], points: Points) -> Any:
     if problems:
         raise UsageError(f"cannot create the object: {format_error(problems[0])}") from problems[0]
     if not instances:
-        raise UsageError(f"cannot create the object: {'; '.join(each.words for each in scheduler.stuck)}")
+        raise UsageError(f"cannot create the object: {'; '.join(each.description for each in scheduler.stuck)}")
     return instances[0]
 
 

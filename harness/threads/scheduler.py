@@ -163,8 +163,8 @@ class Scheduler:
         in_turn = threads[at:] + threads[:at]
         ready = next((thread for thread in in_turn if thread.can_run), None)
         if ready is None:
-            timed = [thread for thread in in_turn if thread.lock is not None and thread.patience_s is not None]
-            ready = min(timed, key=lambda thread: thread.patience_s or 0, default=None)
+            timed = [thread for thread in in_turn if thread.lock is not None and thread.timeout_s is not None]
+            ready = min(timed, key=lambda thread: thread.timeout_s or 0, default=None)
             if ready is not None:
                 ready.give_up()
         if self._is_endless() or (ready is None and not self._may_change()):

@@ -85,7 +85,7 @@ class SharedState:
             case VisibleLock():
                 self._restores.append(functools.partial(target.reset, is_taken=target.locked()))
             case type() if is_user_module(target.__module__):
-                self._keep(functools.partial(_attributes, target), functools.partial(_set_attributes, target))
+                self._track(functools.partial(_attributes, target), functools.partial(_set_attributes, target))
                 self._next += target.__mro__
             case ModuleType() if is_user_module(target.__name__):
                 self._names(vars(target), vars(target))
@@ -95,9 +95,9 @@ class SharedState:
                 self._next += (sys.modules.get(name) for name in names)  # it may import them when it runs
                 self._next += (target.__closure__ or (), target.__defaults__, target.__kwdefaults__, vars(target))
             case CellType():
-                self._keep(functools.partial(_cell, target), functools.partial(_set_cell, target))
+                self._track(functools.partial(_cell, target), functools.partial(_set_cell, target))
             case dict() | list() | set() | deque() if len(target) <= ELEMENTS_MAX:
-                self._keep(functools.partial(_elements, target), functools.partial(_set_elements, target))
+                self._track(functools.partial(_elements, target), functools.partial(_set_elements, target))
             case tuple():
                 self._next += target
             case property():
@@ -115,19 +115,19 @@ class SharedState:
                     "_threads": set(),
                     "_idle_semaphore": Semaphore(0),
                 }  # its existing workers are not controlled
-                self._keep(functools.partial(_state, target), functools.partial(_set_state, target), fresh)
+                self._track(functools.partial(_state, target), functools.partial(_set_state, target), fresh)
             case _ if is_user_module(type(target).__module__) or type(target).__module__ in BUILDING_BLOCKS:
-                self._keep(functools.partial(_state, target), functools.partial(_set_state, target))
+                self._track(functools.partial(_state, target), functools.partial(_set_state, target))
                 self._next.append(type(target))
 
     def _names(self, variables: dict[str, Any], names: Iterable[str]) -> None:
         """Track these variables of a module."""
         wanted = [name for name in dict.fromkeys(names) if not name.startswith("__")]
-        self._keep(
+        self._track(
             lambda: {name: variables.get(name, GONE) for name in wanted}, functools.partial(_set_names, variables)
         )
 
-    def _keep(self, read: Read, write: Write, instead: Contents = MappingProxyType({})) -> None:
+    def _track(self, read: Read, write: Write, instead: Contents = MappingProxyType({})) -> None:
         """Snapshot an object's contents, with the overrides in `instead`, and restore them before each run."""
         found = read()
         held = {**{key: self._substitute(value) for key, value in found.items()}, **instead}

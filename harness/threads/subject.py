@@ -85,7 +85,7 @@ class Subject:
         is_read = action not in acknowledgements(self.model) and action in self.working
         return is_read and any(result is None for _, result in self.model.step(self.model.initial(), Call(action)))
 
-    def answer(self, action: str, result: Any) -> Value | Missing:
+    def to_value(self, action: str, result: Any) -> Value | Missing:
         """Convert a result to its value in the history. An action that only acknowledges has none.
 
         Raises:

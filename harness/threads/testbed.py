@@ -50,13 +50,13 @@ class Testbed:
         subject: The object and its model.
         points: The switch points.
         blank: A plan without operations, used as a template.
-        surroundings: The shared state to restore before each run.
+        shared_state: The shared state to restore before each run.
     """
 
     subject: Subject
     points: Points
     blank: StressPlan
-    surroundings: SharedState
+    shared_state: SharedState
 
     def run(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> CheckedRun:
         """Run the operations and check the history. `is_usual` is passed to the scheduler."""
@@ -66,7 +66,7 @@ class Testbed:
         return CheckedRun(plan, execution, verdict)
 
     def _execute(self, operations: Sequence[ThreadOperation], script: Script, *, is_usual: bool = False) -> StressRun:
-        self.surroundings.restore()
+        self.shared_state.restore()
         return execute(self.subject, operations, Scheduler(script, self.points, is_usual=is_usual))
 
     def wait_alone(self, held: Sequence[Event], waiting: Sequence[Event]) -> bool:
@@ -76,28 +76,28 @@ class Testbed:
         execution = self._execute(program, lambda *_: None)
         return len(execution.stuck) == len(waiting)
 
-    def rehearse(self) -> CheckedRun:
+    def run_sequentially(self) -> CheckedRun:
         """Run the object in a single thread to learn its expected exceptions. Return the failing run, or the last one.
 
         Raises:
             UsageError: One action never works although others do, or instances share state.
         """
         first, *others = sequential_programs(self.subject)
-        checked = self._rehearsed(first)
+        checked = self._run_sequential_program(first)
         if isinstance(checked.verdict, Refuted):
             return checked
-        if isinstance(self._rehearsed(first).verdict, Refuted):
+        if isinstance(self._run_sequential_program(first).verdict, Refuted):
             raise UsageError(
                 f"a new {self.subject.name} starts with the state of the previous one. Make the factory "
                 "clear the shared state, such as a file or a database"
             )
         for program in others:
-            checked = self._rehearsed(program)
+            checked = self._run_sequential_program(program)
             if isinstance(checked.verdict, Refuted):
                 break
         return checked
 
-    def _rehearsed(self, program: Sequence[ThreadOperation]) -> CheckedRun:
+    def _run_sequential_program(self, program: Sequence[ThreadOperation]) -> CheckedRun:
         mistakes: list[Raised] = []
         while True:
             checked = self.run(program, lambda _operation, _step, _threads: None)
@@ -107,13 +107,13 @@ class Testbed:
             raised = next(iter(checked.execution.raised), None)
             if raised is not None and isinstance(raised.error, Exception):
                 mistakes += [raised] if isinstance(raised.error, CALL_ERRORS) else []
-                self.subject.refusals.setdefault(raised.asked.action, []).append(type(raised.error))
+                self.subject.refusals.setdefault(raised.operation.action, []).append(type(raised.error))
                 continue
             wrong = raised or next(iter(mistakes), None)
             if wrong is None or (raised is None and not self.subject.working):
                 return checked
             raise UsageError(
-                f"{wrong.asked.action} does not work, even in a single thread: "
+                f"{wrong.operation.action} does not work, even in a single thread: "
                 f"{format_error(wrong.error)}{wrong.where}. Name another method with --call, or adapt it with --invoke"
             ) from wrong.error
 
@@ -147,12 +147,14 @@ class Testbed:
         """Return whether this interpreter can make all of the run's switches by itself."""
         return all(place is None or self.points.at(place).is_usual for place in checked.execution.places)
 
-    def told(self, checked: CheckedRun) -> CheckedRun:
+    def explain(self, checked: CheckedRun) -> CheckedRun:
         """Append the thread schedule to the explanation of a failure."""
         if not isinstance(checked.verdict, Refuted):
             return checked
         stops = zip(checked.plan.switches, checked.execution.places, strict=True)
-        switches = tuple(replace(switch, before=self.points.words(place) if place else "") for switch, place in stops)
+        switches = tuple(
+            replace(switch, before=self.points.describe(place) if place else "") for switch, place in stops
+        )
         anomaly = checked.verdict.anomaly
         anomaly = dataclasses.replace(anomaly, story=(*anomaly.story, *_schedule(checked.plan.operations, switches)))
         verdict = dataclasses.replace(checked.verdict, anomaly=anomaly)

@@ -63,7 +63,7 @@ class Thread:
         self.identity = self._native = 0
         self.operation, self.step = number if number < 0 else NO_OPERATION, 0
         self.lock: VisibleLock | None = None
-        self.patience_s: float | None = None
+        self.timeout_s: float | None = None
         self.is_done = self.is_away = self._is_watched = False
         self._ends: list[VisibleLock] = []
         self._grace = 0
@@ -104,7 +104,7 @@ class Thread:
         return self._scheduler.points.innermost(frame)
 
     def wait_for(self, lock: VisibleLock, timeout_s: float | None) -> bool:
-        self.lock, self.patience_s = lock, timeout_s
+        self.lock, self.timeout_s = lock, timeout_s
         self._scheduler.leave(self)
         is_free = self.lock is not None
         self.lock = None
@@ -112,7 +112,7 @@ class Thread:
 
     def give_up(self) -> None:
         """Time out the current wait."""
-        SKIPPED[0] += self.patience_s or 0
+        SKIPPED[0] += self.timeout_s or 0
         self.lock = None
 
     def sleep(self, duration_s: float) -> None:
@@ -201,7 +201,7 @@ class Stuck(NamedTuple):
         is_unseen: Whether it is blocked outside the scheduler's control, so that it may or may not continue.
     """
 
-    words: str
+    description: str
     is_locked_out: bool = False
     is_unseen: bool = False
 

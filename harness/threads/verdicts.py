@@ -18,7 +18,7 @@ from .execution import StressRun
 from .thread import Stuck
 
 Alone: TypeAlias = Callable[[Sequence[Event], Sequence[Event]], bool]
-"""Given the invocations that filled an object and those that block, returns whether they also block without concurrency."""
+"""Given the additions to an object and the blocked invocations, returns whether these also block when run alone."""
 
 
 def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted | Undecided | None:
@@ -40,12 +40,12 @@ def check(execution: StressRun, model: Model[Any], wait_alone: Alone) -> Refuted
     if wrong is not None:
         return wrong
     if any(each.is_unseen for each in execution.stuck):
-        where = "; ".join(each.words for each in execution.stuck)
+        where = "; ".join(each.description for each in execution.stuck)
         return Undecided(
             f"threads hang or wait for a long time outside the scheduler's control: {where}", checker="stress"
         )
     why = _why_not_wait(execution.stuck, ended, waiting, model, wait_alone)
-    return _refuted("hang", why, [each.words for each in execution.stuck], execution, model) if why else None
+    return _refuted("hang", why, [each.description for each in execution.stuck], execution, model) if why else None
 
 
 def _why_not_wait(

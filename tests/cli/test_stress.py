@@ -54,11 +54,11 @@ def test_what_is_right_is_upheld(upheld: Callable[..., Any]) -> None:
 def test_what_proves_nothing_is_undecided(upheld: Callable[..., Any]) -> None:
     result = upheld("stress", "queue:SimpleQueue", "--model", "queue", "--runs", "20")
     assert result.status == 3
-    assert "nothing was proven: no thread can be switched inside of SimpleQueue" in " ".join(result.out.split())
+    assert "nothing was proven: no thread can be switched inside SimpleQueue" in " ".join(result.out.split())
 
 
 MISUSE = {
-    "no model": (("queue:Queue",), "say what it should be: `upheld stress"),
+    "no model": (("queue:Queue",), "pass a factory and a model, as in `upheld stress"),
     "no object": ((f"{OBJECTS}:Nothing", "--model", "queue"), "has no 'Nothing'; it has Counter"),
     "no module": (("nowhere:Queue", "--model", "queue"), "there is no module nowhere"),
     "no name": ((str(OBJECTS), "--model", "queue"), "say which, as in file.py:Name or module:Name"),

@@ -59,7 +59,7 @@ def test_of_a_server_that_refuses_everything_for_certain_nothing_is_proven() -> 
     ("answer", "told"), [(None, "null"), ("OK", '"OK"'), ({"error": "no leader"}, '{"error":"no leader"}')]
 )
 def test_a_server_that_answers_everything_alike_proves_nothing(answer: Any, told: str) -> None:
-    assert f"whatever was asked, the answer was {told}, " in nothing_proven(invoke=lambda _: answer)
+    assert f"every operation returned {told}, " in nothing_proven(invoke=lambda _: answer)
 
 
 def test_it_is_told_how_many_operations_succeeded_in_each_part_of_the_run() -> None:
@@ -87,4 +87,4 @@ def test_of_a_server_that_dies_the_verdict_covers_what_came_before_and_says_sinc
     silent_s = verdict.evidence["silent_ns"] / 1e9
     assert silent_s > 0.01
     assert verdict.notes[-1].startswith(f"nothing succeeded in the last {silent_s:.3f} s, in which ")
-    assert verdict.notes[-1].endswith("the first error then: ConnectionResetError: gone")
+    assert verdict.notes[-1].endswith("the first error after that: ConnectionResetError: gone")

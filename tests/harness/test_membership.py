@@ -334,7 +334,7 @@ def test_a_node_that_has_joined_can_be_forsaken() -> None:
         ({"faults": (at("wipe", 0, "n1", "n2", joins="n3"),)}, "a wipe names exactly one node"),
         ({"faults": (at("rollback", 0, amount_ns=1),)}, "a rollback names exactly one node"),
         ({"faults": (at("rollback", 0, "n1"),)}, "a rollback needs an `amount_ns` above 0"),
-        ({"faults": (at("leave", 0, "n1", joins="n3"),)}, "nobody joins by a leave"),
+        ({"faults": (at("leave", 0, "n1", joins="n3"),)}, "a leave cannot have `joins`"),
         ({"faults": (at("crash", 0, "n3"),)}, "hits 'n3'; the nodes are n1, n2"),
         ({"forsaken": ("n3",)}, "forsakes 'n3'; the nodes are n1, n2"),
     ],

@@ -62,9 +62,9 @@ def test_faults_that_cannot_be_done_or_hit_nothing_are_told_and_nothing_is_uphel
         verdict = servers.exercise(lambda call: ask(call, n1), "kv", faults="partition,clock-step,rot", **BRIEFLY)
     assert isinstance(verdict, Undecided)
     assert {
-        "left out: rot (only the simulator does it)",
+        "skipped: rot (only the simulator supports it)",
         "left out: clock-step (libfaketime is not installed)",
-        "partition had no effect: it hit no traffic",
+        "partition had no effect: no traffic was affected",
     } <= set(verdict.notes)
 
 
@@ -75,8 +75,8 @@ def test_nodes_that_talk_past_the_proxy_or_end_by_themselves_are_told():
         third.kill()
         eventually(lambda: not is_there(supervisor))
         told = str(servers.exercise(lambda _: None, "kv", faults="partition", **BRIEFLY))
-    assert "n1 talks to n2 past the proxy" in told
-    assert "n3 ended by itself with status 137" in told
+    assert "n1 connects to n2 without the proxy" in told
+    assert "n3 exited unexpectedly with status 137" in told
 
 
 def test_an_operation_is_tried_once_and_is_info_when_its_time_is_up_whatever_was_declared_definite():
@@ -100,7 +100,7 @@ def test_nothing_is_upheld_without_the_final_reads():
     with cluster(KV, nodes=1) as servers:
         verdict = servers.exercise(until_the_end, "kv", recovery=0, **BRIEFLY)
     assert isinstance(verdict, Undecided)
-    assert "final reads were not answered by n1" in verdict.notes
+    assert "final reads did not succeed on n1" in verdict.notes
 
 
 def test_a_daemon_ends_with_a_block_that_raises():
@@ -124,7 +124,7 @@ def test_placeholders_are_filled_in_and_other_braces_left_alone():
     ("command", "how", "told"),
     [
         ("./nothing", {}, "cannot start ./nothing: No such file"),
-        ("sh -c 'echo no config; exit 3'", {}, "n1 ended by itself with status 3; .*n1.log ends with 'no config'"),
+        ("sh -c 'echo no config; exit 3'", {}, "n1 exited unexpectedly with status 3; .*n1.log ends with 'no config'"),
         ("sleep 60", {"startup": 0.1}, "n1 is not up after 0.1 s"),
         ("sleep {prot}", {}, "no placeholder 'prot'; did you mean"),
         ("sleep {n7.port}", {}, "no node 'n7'"),
@@ -144,8 +144,8 @@ def test_so_does_a_run_that_makes_no_sense():
         "seconds is nan": {"seconds": float("nan")},
         "needs an `at_ns`": {"faults": [Fault(fault="pause")]},
         "hits 'n2'": {"faults": [Fault(fault="pause", at_ns=0, nodes=("n2",))]},
-        "give the cluster `leader`": {"faults": [Fault(fault="pause", at_ns=0, nodes=("leader",))]},
-        "Give `draw`": {"model": "bank"},
+        "pass `leader` to the cluster": {"faults": [Fault(fault="pause", at_ns=0, nodes=("leader",))]},
+        "Pass `draw`": {"model": "bank"},
         "must be a function": {"ask": lambda: None},
         "the client's get: cannot be recorded": {"ask": lambda _: object()},
     }

@@ -14,6 +14,7 @@ from probing import EXAMPLES, KV, MS, eventually, has_recorded, signal_and_see_a
 from upheld import Fault, check_linearizability, parse, read_history
 from upheld.harness.servers.explain import explain_with_faults
 from upheld.harness.servers.run import InjectedFault
+from upheld.harness.servers.world import ServersResult
 
 LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", "--nodes", "2"]
 
@@ -62,7 +63,10 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
     ]
     verdict = check_linearizability(history, "kv")
     verdict = replace(verdict, anomaly=replace(verdict.anomaly, story=explain_with_faults(verdict.anomaly, faults)))
-    monkeypatch.setattr(sys.modules["upheld.cli.live"], "_run", lambda *_: (verdict, Path("runs/live/1")))
+    monkeypatch.setattr(
+        "upheld.harness.servers.world.run_on_new_cluster",
+        lambda config, *_: ServersResult(verdict, Path("runs/live/1"), config),
+    )
     monkeypatch.setattr("upheld.cli.output.UNLIMITED", width)
     result = upheld(*LIVE)
     assert result.status == 1

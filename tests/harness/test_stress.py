@@ -102,7 +102,7 @@ def test_the_same_seed_finds_the_same(tmp_path: Path) -> None:
 
 def test_a_failure_that_needs_no_global_lock_says_so() -> None:
     (note,) = stress(objects.Counter, "counter").verdict.notes
-    assert "CPython with its global lock switches no threads there" in note
+    assert "CPython does not switch threads there while it has the GIL" in note
 
 
 def test_an_adapter_performs_what_no_method_does() -> None:
@@ -116,7 +116,7 @@ def test_an_adapter_performs_what_no_method_does() -> None:
 
 
 def test_what_does_not_work_alone_is_misuse() -> None:
-    with pytest.raises(UsageError, match="read does not work, even when one thread uses the object alone: TypeError"):
+    with pytest.raises(UsageError, match="read does not work, even in a single thread: TypeError"):
         stress(lambda: {"a": 1}, "counter", calls={"add": "setdefault", "read": "get"})
 
 
@@ -160,5 +160,5 @@ def test_whoever_can_perform_one_operation_gets_a_history_and_a_verdict(tmp_path
 
 
 def test_a_result_that_is_no_json_value_is_misuse() -> None:
-    with pytest.raises(UsageError, match="a history holds JSON values"):
+    with pytest.raises(UsageError, match="not a JSON value"):
         exercise(lambda _: object(), "register")

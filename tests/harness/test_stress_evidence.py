@@ -74,10 +74,10 @@ class Mute(objects.LockedCounter):  # type: ignore[misc]
 
 
 NOTHING: list[tuple[Callable[[], Any], str, dict[str, Any], str]] = [
-    (deque, "queue", {}, "no thread can be switched inside of deque: what it does is written in C"),
-    (queue.SimpleQueue, "queue", {}, "no thread can be switched inside of SimpleQueue"),
-    (dict, "kv", {"calls": {"put": "__setitem__"}}, "no thread can be switched inside of dict"),
-    (Thin, "queue", {}, "no thread can be switched inside of Thin"),
+    (deque, "queue", {}, "no thread can be switched inside deque: it is written in C"),
+    (queue.SimpleQueue, "queue", {}, "no thread can be switched inside SimpleQueue"),
+    (dict, "kv", {"calls": {"put": "__setitem__"}}, "no thread can be switched inside dict"),
+    (Thin, "queue", {}, "no thread can be switched inside Thin"),
     (
         Away,
         "counter",
@@ -100,9 +100,9 @@ NOTHING: list[tuple[Callable[[], Any], str, dict[str, Any], str]] = [
         Mute,
         "counter",
         {},
-        "Mute never answered anything .* first error: .* read raises ValueError: no total yet in read at",
+        "Mute never returned a result .* first error: .* read raises ValueError: no total yet in read at",
     ),
-    (objects.LockedCounter, "counter", {"threads": 1}, "one thread used the object alone"),
+    (objects.LockedCounter, "counter", {"threads": 1}, "only one thread used the object"),
     (objects.LockedCounter, "counter", {"runs": 0}, "no run was made"),
 ]
 
@@ -145,10 +145,10 @@ def test_a_plan_that_its_object_has_outgrown_proves_nothing(tmp_path: Path) -> N
         del sys.modules[name]
     verdict = replay(folder / "stress.json").verdict
     assert isinstance(verdict, Undecided)
-    assert f"look for another failure: upheld stress {file}:Hits --model counter" in verdict.reason
+    assert f"search again: upheld stress {file}:Hits --model counter" in verdict.reason
 
 
 def test_a_verdict_names_what_could_not_be_switched() -> None:
     verdict = stress(Half, "queue", runs=50).verdict
     assert isinstance(verdict, Upheld)
-    assert verdict.notes == ("no thread can be switched inside of enqueue: what Half does there is written in C",)
+    assert verdict.notes == ("no thread can be switched inside enqueue: that part of Half is written in C",)

@@ -46,6 +46,6 @@ def test_a_deadlock_tells_who_waits_for_what(factory: type) -> None:
     verdict = stress(factory, "counter").verdict
     assert isinstance(verdict, Refuted)
     first, *told = verdict.anomaly.story
-    assert first == "deadlock, no thread can go on:"
+    assert first == "deadlock, no thread can continue:"
     for line in DEADLOCKS[factory]:
         assert any(re.search(line, each) for each in told)

@@ -38,7 +38,7 @@ def test_an_object_that_does_not_begin_anew_is_misuse(tmp_path: Path) -> None:
         OnDisk.file.unlink(missing_ok=True)
         return OnDisk()
 
-    with pytest.raises(UsageError, match="a new OnDisk is not new: it begins with what was done to the one before"):
+    with pytest.raises(UsageError, match="a new OnDisk starts with the state of the previous one"):
         stress(OnDisk, "counter")
     assert isinstance(stress(cleared, "counter").verdict, Refuted)
 

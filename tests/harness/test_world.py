@@ -321,8 +321,8 @@ from upheld.impl.node import Value  # noqa: E402  # as modules with postponed an
 @pytest.mark.parametrize(
     ("message", "complaint"),
     [
-        (Changeable([1]), r"Changeable\.entries can be changed in place \(list\)"),
-        (Deep((("a", Inner({})),)), r"Inner\.names can be changed in place \(dict\)"),
+        (Changeable([1]), r"Changeable\.entries is mutable \(list\)"),
+        (Deep((("a", Inner({})),)), r"Inner\.names is mutable \(dict\)"),
         ("hello", "str is no message"),
     ],
 )
@@ -455,16 +455,16 @@ def test_the_header_tells_settings_that_the_plan_leaves_to_the_system() -> None:
 @pytest.mark.parametrize(
     ("changes", "complaint"),
     [
-        ({"system": "another"}, "this system is 'toy'"),
-        ({"nodes": 0}, "one at least"),
+        ({"system": "another"}, "not 'toy'"),
+        ({"nodes": 0}, "at least one node"),
         ({"variant": "as-written"}, "no variant 'as-written'"),
         ({"front": "one"}, "front"),
         ({"phases": Phases()}, "end > 0"),
-        ({"phases": Phases(heal_ns=2, quiet_ns=1, final_ns=3, end_ns=4)}, "go forward"),
+        ({"phases": Phases(heal_ns=2, quiet_ns=1, final_ns=3, end_ns=4)}, "be in order"),
         ({"operations": (PlannedOperation(0, 0, "add", node="n7"),)}, "turns to 'n7'"),
-        ({"operations": (PlannedOperation(-1, 0, "add"),)}, "neither is negative"),
+        ({"operations": (PlannedOperation(-1, 0, "add"),)}, "negative client or time"),
         ({"faults": (Fault(fault="flood", at_ns=0),)}, "no fault 'flood'"),
-        ({"faults": (Fault(fault="crash"),)}, "begins either"),
+        ({"faults": (Fault(fault="crash"),)}, "exactly one of"),
         ({"faults": (Fault(fault="crash", at_ns=-1),)}, "negative time"),
         ({"faults": (Fault(fault="crash", at_ns=0, nodes=("n3",)),)}, "hits 'n3'"),
         ({"faults": (Fault(fault="crash", on=Occurrence("n3", "send")),)}, "hits 'n3'"),

@@ -51,7 +51,7 @@ class SlowDisk(DiskWrapper):
 class FullDisk(DiskWrapper):
     """A full disk: any write stops the node."""
 
-    def store(self, key: Key, value: Any, /) -> None:  # noqa: ARG002  # noqa: ARG002  # the write is lost
+    def store(self, key: Key, value: Any, /) -> None:  # noqa: ARG002  # the write is lost
         self.machine.stop(self.fault.fault)
 
 

@@ -14,7 +14,7 @@ from ..traffic import Bandwidth, QueueLimit, Reordering
 
 
 def _begin(cluster: Cluster, fault: Fault) -> Undo:
-    return cluster.network.put_in_force(RULES[fault.fault](cluster, fault))
+    return cluster.network.activate(RULES[fault.fault](cluster, fault))
 
 
 def _cut(cluster: Cluster, fault: Fault) -> Rule:
@@ -32,7 +32,7 @@ RULES: Final[Mapping[str, Callable[[Cluster, Fault], Rule]]] = {
     "delay": lambda _, fault: UniformDelay(fault),
     "reordering": lambda cluster, fault: Reordering(fault, cluster.kernel, cluster.network.deliver),
     "heavy-tail": lambda _, fault: HeavyTail(fault),
-    "bandwidth": lambda cluster, fault: Bandwidth(fault, cluster.kernel, cluster.network.go_on),
+    "bandwidth": lambda cluster, fault: Bandwidth(fault, cluster.kernel, cluster.network.forward),
     "queue": lambda _, fault: QueueLimit(fault),
     "partition": _cut,
 }

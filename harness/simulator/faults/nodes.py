@@ -72,11 +72,11 @@ def _strobe(machine: Machine, fault: Fault) -> Undo:
         jumps = 1 + (now - began) * fault.count // SECOND
         return fault.amount_ns * (jumps % 2)
 
-    return machine.clock.put_off(fault.fault, off)
+    return machine.clock.add_offset(fault.fault, off)
 
 
 def _offset_clock(machine: Machine, fault: Fault) -> Undo:
-    return machine.clock.put_off(fault.fault, lambda _: fault.amount_ns)
+    return machine.clock.add_offset(fault.fault, lambda _: fault.amount_ns)
 
 
 def _step(machine: Machine, fault: Fault) -> Undo:
@@ -90,7 +90,7 @@ ACTIONS: Final[Mapping[str, Action]] = {
     "pause": for_each_target(lambda machine, _: machine.pause()),
     "slow-node": for_each_target(lambda machine, fault: machine.slow_down(fault.amount_ns)),
     "clock-offset": for_each_target(_offset_clock),
-    "clock-drift": for_each_target(lambda machine, fault: machine.let_drift(max(1, round(fault.rate * MILLION)))),
+    "clock-drift": for_each_target(lambda machine, fault: machine.add_drift(max(1, round(fault.rate * MILLION)))),
     "clock-step": for_each_target(_step),
     "clock-strobe": for_each_target(_strobe),
 }

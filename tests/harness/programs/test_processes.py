@@ -73,7 +73,7 @@ def test_a_node_that_breaks_the_protocol_is_refuted(line, kind, said, maelstrom,
         ("--availability 2", "from 0 to 1"),
         ("--time-limit 1e30", "give a number"),
         ("--rate 1e8", "lower --rate"),
-        ("-w echo --consistency-models serializable", "echo has a checker of its own"),
+        ("-w echo --consistency-models serializable", "echo has its own checker"),
     ],
 )
 def test_what_makes_no_sense_is_misuse(options, said, upheld):

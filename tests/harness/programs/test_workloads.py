@@ -70,7 +70,7 @@ def test_a_wrong_node_is_refuted_by_a_minimal_plan_that_replays(
 def test_shrinking_ends_when_its_process_starts_are_spent(maelstrom, program):
     told = maelstrom("unique-ids", program("ids.c"), "--nemesis kill --shrink-starts 5")
     assert 5 <= told["shrink_starts"] < 25
-    assert "--shrink-starts allows more" in told["notes"][-1]
+    assert "raise --shrink-starts" in told["notes"][-1]
 
 
 def test_availability_is_judged_where_it_is_asked_for(maelstrom, program):
