@@ -291,7 +291,7 @@ def test_only_plans_with_a_rollback_remember_old_states_of_disks() -> None:
         return seen
 
     assert disks(at("wipe", 50, "n2")) == {"NodeDisk"}
-    assert disks(at("rollback", 50, "n2", amount_ns=MS)) == {"RememberingDisk"}
+    assert disks(at("rollback", 50, "n2", amount_ns=MS)) == {"RollbackDisk"}
 
 
 def test_a_node_is_wiped_where_something_happens_when_it_names_no_other() -> None:
@@ -335,8 +335,8 @@ def test_a_node_that_has_joined_can_be_forsaken() -> None:
         ({"faults": (at("rollback", 0, amount_ns=1),)}, "a rollback names exactly one node"),
         ({"faults": (at("rollback", 0, "n1"),)}, "a rollback needs an `amount_ns` above 0"),
         ({"faults": (at("leave", 0, "n1", joins="n3"),)}, "a leave cannot have `joins`"),
-        ({"faults": (at("crash", 0, "n3"),)}, "hits 'n3'; the nodes are n1, n2"),
-        ({"forsaken": ("n3",)}, "forsakes 'n3'; the nodes are n1, n2"),
+        ({"faults": (at("crash", 0, "n3"),)}, "targets unknown node 'n3'; the nodes are n1, n2"),
+        ({"forsaken": ("n3",)}, "`forsaken` lists unknown node 'n3'; the nodes are n1, n2"),
     ],
 )
 def test_a_plan_whose_members_make_no_sense_is_a_usage_error(changes: dict[str, Any], complaint: str) -> None:

@@ -41,7 +41,7 @@ def test_the_story_of_a_lost_write_names_the_fault():
         kill = Fault(fault="kill", nodes=("leader",), at_ns=0)
         verdict = servers.exercise(noting, "kv", faults=[kill], **BRIEFLY | {"seconds": 1})
     assert isinstance(verdict, Refuted)
-    for line in (r"put\(.*\) is answered by n1", "crash n1, until", r"get\(.*\) is answered by n1"):
+    for line in (r"put\(.*\) succeeds on n1", "crash n1, until", r"get\(.*\) succeeds on n1"):
         assert re.search(rf"at [\d.]+ s: {line}", str(verdict.anomaly))
     assert (servers.folder / "history.jsonl").exists()
 
@@ -143,7 +143,7 @@ def test_so_does_a_run_that_makes_no_sense():
         "kv has no action 'read'": {"actions": ["read"]},
         "seconds is nan": {"seconds": float("nan")},
         "needs an `at_ns`": {"faults": [Fault(fault="pause")]},
-        "hits 'n2'": {"faults": [Fault(fault="pause", at_ns=0, nodes=("n2",))]},
+        "targets unknown node 'n2'": {"faults": [Fault(fault="pause", at_ns=0, nodes=("n2",))]},
         "pass `leader` to the cluster": {"faults": [Fault(fault="pause", at_ns=0, nodes=("leader",))]},
         "Pass `draw`": {"model": "bank"},
         "must be a function": {"ask": lambda: None},

@@ -323,7 +323,7 @@ from upheld.impl.node import Value  # noqa: E402  # as modules with postponed an
     [
         (Changeable([1]), r"Changeable\.entries is mutable \(list\)"),
         (Deep((("a", Inner({})),)), r"Inner\.names is mutable \(dict\)"),
-        ("hello", "str is no message"),
+        ("hello", "str is not a message"),
     ],
 )
 def test_a_message_that_can_be_changed_in_place_is_a_usage_error_that_names_the_field(
@@ -350,7 +350,7 @@ def test_an_immutable_message_is_handed_over_by_reference() -> None:
 
 def test_sending_to_nobody_is_a_finding() -> None:
     run = run_plan(plan_of(), first_node(lambda node, out: out.send("n9", toys.Gossip(total=1))))
-    assert "n1 sends to 'n9', and nobody has that address" in run.findings[0]
+    assert "n1 sends to unknown address 'n9'" in run.findings[0]
 
 
 def test_sending_to_nobody_after_a_sync_is_a_finding_too() -> None:
@@ -360,7 +360,7 @@ def test_sending_to_nobody_after_a_sync_is_a_finding_too() -> None:
         out.note("proposed", "never")
 
     run = run_plan(plan_of(), first_node(do))
-    assert "nobody has that address" in run.findings[0]
+    assert "unknown address" in run.findings[0]
     assert told(run, "proposed") == []
 
 
@@ -461,14 +461,17 @@ def test_the_header_tells_settings_that_the_plan_leaves_to_the_system() -> None:
         ({"front": "one"}, "front"),
         ({"phases": Phases()}, "end > 0"),
         ({"phases": Phases(heal_ns=2, quiet_ns=1, final_ns=3, end_ns=4)}, "be in order"),
-        ({"operations": (PlannedOperation(0, 0, "add", node="n7"),)}, "turns to 'n7'"),
+        ({"operations": (PlannedOperation(0, 0, "add", node="n7"),)}, "targets unknown node 'n7'"),
         ({"operations": (PlannedOperation(-1, 0, "add"),)}, "negative client or time"),
         ({"faults": (Fault(fault="flood", at_ns=0),)}, "no fault 'flood'"),
         ({"faults": (Fault(fault="crash"),)}, "exactly one of"),
         ({"faults": (Fault(fault="crash", at_ns=-1),)}, "negative time"),
-        ({"faults": (Fault(fault="crash", at_ns=0, nodes=("n3",)),)}, "hits 'n3'"),
-        ({"faults": (Fault(fault="crash", on=Occurrence("n3", "send")),)}, "hits 'n3'"),
-        ({"faults": (Fault(fault="crash", on=Occurrence("n1", "sneeze")),)}, "waits for 'sneeze'; there are message"),
+        ({"faults": (Fault(fault="crash", at_ns=0, nodes=("n3",)),)}, "targets unknown node 'n3'"),
+        ({"faults": (Fault(fault="crash", on=Occurrence("n3", "send")),)}, "targets unknown node 'n3'"),
+        (
+            {"faults": (Fault(fault="crash", on=Occurrence("n1", "sneeze")),)},
+            "waits for unknown event 'sneeze'; the events are message",
+        ),
         ({"links": {"*": Link(delay=toys.Delay(shape="square"))}}, "no delay of shape 'square'"),
     ],
 )

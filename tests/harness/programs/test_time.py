@@ -38,7 +38,7 @@ def test_of_a_static_program_the_kernel_is_asked(maelstrom, program, replayed):
 
 
 def test_without_the_library_the_kernel_is_asked(maelstrom, program, monkeypatch):
-    monkeypatch.setattr("upheld.harness.programs.preloaded.library", lambda: None)
+    monkeypatch.setattr("upheld.harness.programs.preload_time.library", lambda: None)
     assert maelstrom("unique-ids", program("ids.c"))["time"] == "kernel"
 
 

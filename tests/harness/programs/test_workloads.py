@@ -31,9 +31,9 @@ def test_a_read_of_seq_kv_may_be_stale_but_never_goes_back_nor_misses_an_own_wri
     service = SeqKv(Context("seq-kv", (), None, SeededRng(stream(0, "dice"))))
     seen = []
     for value in range(100):
-        service.answer("n0", "x", {"type": "write", "value": value})
-        assert service.answer("n0", "x", {"type": "read"})["value"] == value
-        seen.append(service.answer("n1", "x", {"type": "read"}).get("value", -1))
+        service.handle("n0", "x", {"type": "write", "value": value})
+        assert service.handle("n0", "x", {"type": "read"})["value"] == value
+        seen.append(service.handle("n1", "x", {"type": "read"}).get("value", -1))
     assert sorted(seen) == seen != [*range(100)]
 
 
