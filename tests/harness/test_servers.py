@@ -63,7 +63,7 @@ def test_faults_that_cannot_be_done_or_hit_nothing_are_told_and_nothing_is_uphel
     assert isinstance(verdict, Undecided)
     assert {
         "skipped: rot (only the simulator supports it)",
-        "left out: clock-step (libfaketime is not installed)",
+        "skipped: clock-step (libfaketime is not installed)",
         "partition had no effect: no traffic was affected",
     } <= set(verdict.notes)
 
