@@ -1,4 +1,4 @@
-"""What the reductions of `upheld exhaust` save: the same scope with them and without, in states and in CPU seconds."""
+"""Measure the states and CPU seconds that the reductions of `upheld exhaust` save."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ CASES = (("transactions", "crossing", {}), ("raft-kv", "election", {"crashes": 0
 def main() -> None:
     """Print a line for each case."""
     for system, scope, bounds in CASES:
-        asked = scoped(ScheduledPlan(system=system, schedule=()), open_registry(), scope, bounds)
-        judges = {claim.id: trials_of(claim).judge for claim in asked.claims}
+        problem = scoped(ScheduledPlan(system=system, schedule=()), open_registry(), scope, bounds)
+        checkers = {claim.id: trials_of(claim).checker for claim in problem.claims}
         measured = []
         for reduces in (True, False):
             began = process_time()
-            found = search(asked.plan, asked.system, asked.bounds, judges, SearchOptions(reduces=reduces))
+            found = search(problem.plan, problem.system, problem.bounds, checkers, SearchOptions(reduces=reduces))
             assert not found.cut_short, found.cut_short
             measured.append((found.states, process_time() - began))
         (few, quick), (many, slow) = measured

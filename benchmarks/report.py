@@ -1,10 +1,10 @@
-"""How large reports are, and how long a browser takes to open them.
+"""Measure the size of HTML reports and the time that a browser needs to open them.
 
     python benchmarks/report.py [REPORT.html ...]
 
-Without files it looks at the report on a generated history of 100,000 operations in which a read is stale. `opened` is the time
-from the request until the page, its picture too, has been drawn; the median of five visits. It needs selenium, chromium and
-chromium-driver.
+By default it uses the report on a generated history of 100,000 operations with one stale read. `opened` is the median,
+over five visits, of the time from the request until the page and its diagram are drawn. Requires selenium, chromium
+and chromium-driver.
 """
 
 from __future__ import annotations
@@ -30,11 +30,11 @@ from upheld.specs.generation import Order, generate
 
 LONG = Order(model="kv", operations=100_000, processes=20, keys=2_000, pending=0.01, failing=0.02, anomaly="stale-read")
 VISITS = 5
-DRAWN = "const told = arguments[0]; requestAnimationFrame(() => requestAnimationFrame(() => told(performance.now())))"
+DRAWN = "requestAnimationFrame(() => told( => const done = arguments[0]; requestAnimationFrame(() => requestAnimationFrame(() => done( => requestAnimationFrame(() => told(performance.now())))"
 
 
 def made(folder: Path) -> Path:
-    """The report on a long history."""
+    """Write the report on a long history, and return its path."""
     source, path = folder / "long.jsonl", folder / "long.html"
     source.write_bytes(b"".join(generate(LONG)))
     history = read_history(source)
@@ -46,7 +46,7 @@ def made(folder: Path) -> Path:
 
 
 def opened_ms(browser: webdriver.Chrome, path: Path) -> float:
-    """How long a visit takes until all is drawn."""
+    """Return the milliseconds until the page is fully drawn."""
     browser.get("about:blank")
     browser.get(path.absolute().as_uri())
     taken: float = browser.execute_async_script(DRAWN)
@@ -54,7 +54,7 @@ def opened_ms(browser: webdriver.Chrome, path: Path) -> float:
 
 
 def main() -> None:
-    """Open each report some times, and print the table."""
+    """Open each report several times, and print the table."""
     options = webdriver.ChromeOptions()
     options.binary_location = shutil.which("chromium") or ""
     for argument in ("--headless=new", "--no-sandbox", "--disable-gpu", "--window-size=1280,900"):

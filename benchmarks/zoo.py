@@ -1,25 +1,23 @@
-"""How hard each planted fault is to find: seeds and processor seconds until a claim refutes the mutant.
+"""Measure the seeds and CPU seconds that the claims need to kill each mutant.
 
     python benchmarks/zoo.py [--jobs 2] [--seeds-max 400] [SYSTEM ...]
     python benchmarks/zoo.py --matrix [SYSTEM ...]
     python benchmarks/zoo.py --keep [SYSTEM ...]
 
-Five searches for each mutant begin at seeds far apart. The seconds are processor time of making runs and judging them,
-without shrinking; the last lines give medians over all mutants, and the worst of them. The exit status is 1 if a mutant
-was not found in all of its searches.
+Each mutant gets five searches from distant seeds. CPU time covers running and checking, but not shrinking. The last
+lines give the medians over all mutants and the hardest one. Exits with 1 if any search misses its mutant.
 
-Before that, every claim judges every mutant of its system, and which of them it refutes is written to `claims/kills/`:
-`upheld verify` and `upheld list mutants --matrix` tell it. With `--matrix` that is all; the exit status is 1 if a claim does
-not refute a mutant that it must, or none at all.
+First, every claim checks every mutant of its system, and the kill matrix is written to `claims/kills/` for
+`upheld verify` and `upheld list mutants --matrix`. `--matrix` stops after this step, and exits with 1 if a claim misses
+a mutant that it must kill, or kills none. To compare with the stored matrix instead, use `benchmarks/stored.py`.
 
-With `--keep`, the corpus is written instead: the minimal failure of each mutant, and those of each variant that is not
-the reference. The same code writes the same bytes.
+`--keep` regenerates the corpus instead: the shrunk failure of each mutant and of each variant other than the reference.
+The same code writes the same bytes.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -31,7 +29,7 @@ from rich.table import Table
 
 from upheld.claims.groups import CORPUS
 from upheld.claims.keeping import keep
-from upheld.claims.matrix import measure, weaknesses
+from upheld.claims.matrix import measure, store_kills, weaknesses, with_provenance
 from upheld.claims.power import KILLS
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.zoo import SEEDS_MAX, Calibration, calibrate
@@ -40,27 +38,27 @@ from upheld.histories.errors import UsageError
 from upheld.reports.words import counted
 
 MATRIX: Final = Path(__file__).parents[1] / "claims" / KILLS.name
-"""In the repository, whichever upheld is measured."""
+"""The folder in the repository, even if another copy of upheld is installed."""
 
 HANG_S: Final = 3_600.0
-"""A search takes minutes, where its mutant is hard to find."""
+"""Job timeout. A search for a hard mutant takes minutes."""
 
 HEADINGS: Final = ("system", "mutant", "found", "seeds", "CPU s", "minimal", "refuted by")
 
 
 def report(done: str) -> None:
-    """Say on standard error what has been done."""
+    """Print the name of a finished job to standard error."""
     print(done, file=sys.stderr)
 
 
 def row(found: Calibration) -> tuple[str, ...]:
-    """A line of the table."""
-    told = ", ".join(found.claims)
+    """Return the table row of a mutant."""
+    killed_by = ", ".join(found.claims)
     if found.alone:
         tried = sum(each.tried for each in found.alone)
         hits = sum(each.seed is not None for each in found.alone)
         alone = f"found in {hits} of {len(found.alone)}" if hits else f"not found in {tried:,} seeds"
-        told = "; ".join(filter(None, (told, f"{found.mutation.mutant} alone: {alone}")))
+        killed_by = "; ".join(filter(None, (killed_by, f"{found.mutation.mutant} alone: {alone}")))
     return (
         found.system,
         "+".join(found.mutation.names),
@@ -68,17 +66,17 @@ def row(found: Calibration) -> tuple[str, ...]:
         "-" if found.seeds is None else f"{found.seeds:g}",
         f"{found.cpu_s:.2f}",
         "-" if found.operations is None else size(found.operations, found.faults or 0),
-        told,
+        killed_by,
     )
 
 
 def size(operations: int, faults: int) -> str:
-    """Of a plan."""
+    """Format the size of a plan."""
     return f"{counted(operations, 'operation')}, {counted(faults, 'fault')}"
 
 
 def summary(found: Sequence[Calibration]) -> Iterator[str]:
-    """Medians over all mutants, and the worst of them."""
+    """Yield the medians over all mutants, and the hardest mutant."""
     hits = [each for each in found if each.seeds is not None and each.operations is not None]
     missed = [f"{each.system} {'+'.join(each.mutation.names)}" for each in found if each.found < each.searches]
     yield f"{len(found) - len(missed)} of {len(found)} mutants found in every search" + (
@@ -99,7 +97,7 @@ def summary(found: Sequence[Calibration]) -> Iterator[str]:
 
 
 def show(found: Sequence[Calibration]) -> None:
-    """Print the table, and what it comes to."""
+    """Print the table and the summary."""
     table = Table(*HEADINGS)
     for each in found:
         table.add_row(*row(each))
@@ -110,7 +108,7 @@ def show(found: Sequence[Calibration]) -> None:
 
 
 def keep_all(registry: Registry, systems: Sequence[str], engine: Engine, seeds_max: int) -> int:
-    """Write the corpus, and say what is in it that was not found again."""
+    """Regenerate the corpus, and list the entries that were not found again."""
     written, left = keep(registry, systems, CORPUS, engine=engine, seeds_max=seeds_max, report=report)
     for path in written:
         print(f"written: {path.relative_to(CORPUS)}")
@@ -120,28 +118,24 @@ def keep_all(registry: Registry, systems: Sequence[str], engine: Engine, seeds_m
 
 
 def write_matrix(registry: Registry, systems: Sequence[str], engine: Engine) -> int:
-    """Write which claims refute which mutants, and say what is wrong; of systems that are not ours, only say it."""
+    """Compute the kill matrices and print their weaknesses. Only those of built-in systems are written."""
     problems = []
     for system, kills in measure(registry, systems, engine=engine, report=report).items():
         if not registry.named_by_user(system):
-            path = MATRIX / f"{system}.json"
-            path.parent.mkdir(exist_ok=True)
-            path.write_text(json.dumps(kills, indent=2) + "\n", encoding="utf-8")
+            store_kills(with_provenance(kills, system, registry), MATRIX / f"{system}.json")
         problems += [f"{system}: {problem}" for problem in weaknesses(registry, system, kills)]
     print(*problems, sep="\n", end="\n" if problems else "")
     return int(bool(problems))
 
 
 def main() -> int:
-    """Do what the command line says; answers the exit status."""
+    """Run the command line, and return the exit status."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument(
-        "systems", nargs="*", metavar="SYSTEM", help="a system, or a module that has one; all by default"
-    )
+    parser.add_argument("systems", nargs="*", metavar="SYSTEM", help="system names or modules (default: all)")
     parser.add_argument("--jobs", type=int, default=2, help="processes")
-    parser.add_argument("--seeds-max", type=int, default=SEEDS_MAX, help="seeds that one search may take")
-    parser.add_argument("--keep", action="store_true", help="write the corpus of minimal failures")
-    parser.add_argument("--matrix", action="store_true", help="write only which claims refute which mutants")
+    parser.add_argument("--seeds-max", type=int, default=SEEDS_MAX, help="seed limit of each search")
+    parser.add_argument("--keep", action="store_true", help="regenerate the corpus of shrunk failures")
+    parser.add_argument("--matrix", action="store_true", help="only write the kill matrix")
     options = parser.parse_args()
     try:
         registry = open_registry(options.systems)

@@ -1,1 +1,1 @@
-"""The claims: what is said about each system, and how it is put to the test."""
+"""Claims about each system, and the code that tests them."""

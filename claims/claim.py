@@ -1,4 +1,4 @@
-"""What is said about a system, and how it is put to the test."""
+"""Claims about a system, and the three ways to test one: by simulated runs, by examination, or from other claims."""
 
 from __future__ import annotations
 
@@ -6,30 +6,34 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, Literal, TypeAlias
 
+from ..aliases import renamed_fields
 from ..checkers.verdict import Judge, Verdict
 from ..histories.evidence import Evidence
 
+__all__ = ["Antecedent", "Claim", "Derived", "Examination", "Trials"]
+
 Antecedent: TypeAlias = Callable[[Evidence], int]
-"""How often the claim was at risk in a run; a run in which it never was proves nothing."""
+"""A function that counts how often a claim was at risk in a run. A run with a count of 0 is vacuous."""
 
 
+@renamed_fields(judge="checker")
 @dataclass(frozen=True)
 class Trials:
-    """Put to the test by runs. Claims with the same system, workload and faults share their runs.
+    """Tests a claim with simulated runs. Claims with the same system, workload, faults and settings share their runs.
 
     Attributes:
-        system: its name.
-        workload: one of the variant's workloads, or `experiment`: a write and a read on both sides of a partition.
-        faults: a profile of `harness.faults.PROFILES`; for the experiment, `partition`.
-        judge: decides from the evidence of one run. For a *sometimes* claim it decides the opposite: one refuted run is
-            the witness.
-        blames: for a *sometimes* claim that blames faults: the kinds of fault without which the witness must be gone.
-        settings: parameters of the system with which its runs are made, in place of its own and of drawn ones; claims
-            with other settings have runs of their own.
-        nodes: how many there are; None lets plans draw one of the system's sizes.
+        checker: Returns the verdict on the evidence of one run. For a *sometimes* claim it checks the negation, so one
+            refuted run is the witness. Also accepted as `judge`.
+        system: The name of the system.
+        workload: One of the variant's workloads, or `experiment` for a write and a read on opposite sides of a partition.
+        faults: A profile from `harness.faults.PROFILES`; `partition` for the experiment.
+        blames: For a *sometimes* claim, the fault kinds that cause the witness. A run counts only if the same plan
+            without these faults is not a witness.
+        settings: System parameters that override the defaults and the randomly drawn values.
+        nodes: The cluster size, or None to draw one of the system's sizes for each run.
     """
 
-    judge: Judge
+    checker: Judge
     _: KW_ONLY
     system: str
     workload: str
@@ -41,38 +45,47 @@ class Trials:
 
 @dataclass(frozen=True, kw_only=True)
 class Examination:
-    """Put to the test by looking at everything there is: an exhaustive or a property check, without a run group.
+    """Tests a claim with one function call, such as an exhaustive or property-based check.
 
-    `examine` gets the name of the variant that it is to look at, and of the mutants in it.
+    Attributes:
+        examine: Takes the name of a variant and the names of its mutants, and returns the verdict.
     """
 
     examine: Callable[[str, Sequence[str]], Verdict]
 
 
+@renamed_fields(judge="checker")
 @dataclass(frozen=True, kw_only=True)
 class Derived:
-    """Follows from other claims, of which `cap.experiment.*` names several: `judge` gets their verdicts by id."""
-
-    claims: tuple[str, ...]
-    judge: Callable[[Mapping[str, Verdict]], Verdict]
-
-
-@dataclass(frozen=True, kw_only=True)
-class Claim:
-    """A sentence about a system that upheld tries to refute.
+    """Derives the verdict of a claim from the verdicts of other claims.
 
     Attributes:
-        id: `raft.linearizable`.
-        chapter: of the guide: cap, consensus, replication, sharding, convergence; or one of your own.
-        kind: *always* (one run refutes), *sometimes* (one run establishes), *eventually* (after the heal, within a bound).
-        statement: what is said, in one sentence.
-        source: where: the guide's passage, a paper's section.
-        by: how it is put to the test.
-        antecedent: how often it was at risk in a run; None: it always is.
-        bound: for *eventually*, in words: what the bound is made of.
-        variants: whom it is said about. A statement that no implementation can satisfy is about `as-stated` alone.
-        required: whether the reference must have it.
-        killers: mutants of the reference that it must refute.
+        claims: The ids of the premises, or patterns such as `cap.experiment.*`.
+        checker: Takes the verdicts of the premises by id, and returns the verdict. Also accepted as `judge`.
+    """
+
+    claims: tuple[str, ...]
+    checker: Callable[[Mapping[str, Verdict]], Verdict]
+
+
+@renamed_fields(killers="must_kill")
+@dataclass(frozen=True, kw_only=True)
+class Claim:
+    """A property of a system that upheld tries to refute.
+
+    Attributes:
+        id: A unique name, such as `raft.linearizable`.
+        chapter: A chapter of the guide (cap, consensus, replication, sharding, convergence), or one of your own.
+        kind: *always* (safety: one run refutes it), *sometimes* (reachability: one run establishes it) or *eventually*
+            (liveness: it must hold within a bound after the faults heal).
+        statement: The property, in one sentence.
+        source: Where it is stated, such as a passage of the guide or a section of a paper.
+        by: How it is tested.
+        antecedent: Counts how often the claim was at risk in a run. None if it is at risk in every run.
+        bound: For an *eventually* claim, a description of the time bound.
+        variants: The variants that it applies to. A statement that no implementation can satisfy uses only `as-stated`.
+        required: Whether the reference must satisfy it.
+        must_kill: The mutants of the reference that this claim must refute. Also accepted as `killers`.
     """
 
     id: str
@@ -85,4 +98,4 @@ class Claim:
     bound: str = ""
     variants: tuple[str, ...] = ("reference", "as-written")
     required: bool = True
-    killers: tuple[str, ...] = ()
+    must_kill: tuple[str, ...] = ()

@@ -1,8 +1,7 @@
-"""The corpus of minimal failures: which there should be, and how they are found, made minimal and written.
+"""Generation of the regression corpus: finds failures, shrinks them and writes them to files.
 
-Of each mutant of a reference one failure is kept, the first that seeds show; of each other variant, one for each of its
-claims. What shows a *sometimes* claim is kept of all variants, as if it were a failure. Each is two files: the plan, and the
-history of its run.
+The corpus has the first failure of each mutant of a reference, one failure per claim for every other variant, and a
+witness of each *sometimes* claim for every variant. An entry is two files: the plan and the history of its run.
 """
 
 from __future__ import annotations
@@ -28,11 +27,11 @@ from .registry import Registry
 from .zoo import SEEDS_MAX, STARTS, MutantSearch, Tell, groups_of, mutations_to_run, refutable, showable, work_off
 
 OTHERS_MAX: Final = 200
-"""How many seeds a claim may take that another variant refutes, or does not: nobody has said that it must."""
+"""Seed limit for claims about other variants, which are not known to fail."""
 
 
 class Files(msgspec.Struct, frozen=True):
-    """The two files of a failure, as bytes."""
+    """The contents of the two files of a corpus entry."""
 
     plan: bytes
     history: bytes
@@ -40,28 +39,27 @@ class Files(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Keeping:
-    """The work of finding a failure and making it minimal."""
+    """A job that finds a failure and shrinks it."""
 
     search: MutantSearch
 
     def __call__(self, begin: int) -> Files | None:
-        """The files of the first failure from that seed on; None: there is none."""
+        """Return the files of the first failure from seed `begin` on, or None if there is none."""
         found = self.search(begin)
         if found.seed is None:
             return None
         group = self.search.groups[found.group]
         with tempfile.TemporaryDirectory() as folder:
-            kept = self.search.minimising(found, Store(Path(folder)))(found.seed)
-            assert kept.folder is not None, "a store keeps what it is given"
-            plan = read_plan(kept.folder / "plan.json")
-        plan = replace(
-            plan, module="", expect=replace(plan.expect, source="")
-        )  # it outlives the code that it failed with
+            shrunk = self.search.minimising(found, Store(Path(folder)))(found.seed)
+            assert shrunk.folder is not None, "the run was saved to a store"
+            plan = read_plan(shrunk.folder / "plan.json")
+        # The entry outlives the code that it failed with, so drop the references to that code.
+        plan = replace(plan, module="", expect=replace(plan.expect, source=""))
         return Files(write_plan(plan), with_origin(run_plan(plan, group.system), found.seed))
 
 
 def with_origin(run: Run, seed: int) -> bytes:
-    """The history of a minimal failure, with a header that says where it came from."""
+    """Return the history of a shrunk failure as JSON Lines, with its origin in the header."""
     history = run.evidence.history
     header = replace(history.header, note=_origin(run.plan, seed))
     return b"".join(jsonl.write(History(history.columns, header=header)))
@@ -74,7 +72,7 @@ def _origin(plan: Plan, seed: int) -> str:
 
 
 def expected(registry: Registry, system: str, seeds_max: int = SEEDS_MAX) -> Iterator[tuple[str, MutantSearch]]:
-    """What should be kept of a system: its folder and name, and the search that finds it."""
+    """Yield the relative path of each expected corpus entry of a system, and the search that finds it."""
     for variant in registry.system(system).variants:
         if variant == "reference":
             for mutation in mutations_to_run(registry, system):
@@ -96,21 +94,21 @@ def keep(
     seeds_max: int = SEEDS_MAX,
     report: Tell = lambda _: None,
 ) -> tuple[list[Path], list[Path]]:
-    """Find the failures of these systems, and write them over those that the corpus has; the same ones every time.
+    """Find the failures of these systems and overwrite their corpus entries. The output is deterministic.
 
     Args:
-        registry: where systems and claims are found.
-        systems: their names.
-        corpus: the folder; the files go to `<system>/refuted/`, and to `<system>/upheld/` where they show a *sometimes*.
-        engine: does the work.
-        seeds_max: how many seeds a failure may take.
-        report: is told what has been done.
+        registry: The registry of systems and claims.
+        systems: The names of the systems.
+        corpus: The corpus folder. Failures go to `<system>/refuted/`, witnesses to `<system>/upheld/`.
+        engine: The executor.
+        seeds_max: The seed limit of each search.
+        report: Called with the name of each finished job.
 
     Returns:
-        The plans that were written; and those that were in the corpus and were not found again, which are left there.
+        The plans that were written, and the existing plans that were not found again. The latter are left in place.
 
     Raises:
-        RuntimeError: a search killed its worker, or hung.
+        RuntimeError: A search killed its worker or hung.
     """
     jobs, paths = [], {}
     for system in systems:
@@ -134,5 +132,5 @@ def keep(
 
 
 def history_beside(plan: Path) -> Path:
-    """Where the history of a kept plan is."""
+    """Return the path of the history that belongs to a corpus plan."""
     return plan.with_name(plan.name.removesuffix(".plan.json") + ".jsonl")

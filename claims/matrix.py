@@ -1,10 +1,13 @@
-"""The matrix of claims and mutants: which claim refutes which mutant of its system's reference (`claims.power`)."""
+"""Mutation testing of claims: computes the kill matrix, which records the claims that refute each mutant."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
-from typing import Final
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
 
 from ..checkers.verdict import Refuted
 from ..harness.campaigns.engines import Engine, Job
@@ -12,28 +15,30 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
 from .claim import Claim, Examination
 from .groups import examine, run_groups
-from .power import Kills
+from .power import Kills, StoredKills, kills_digest
 from .registry import Registry
 from .zoo import SEEDS_MAX, Tell, mutations, refutable, work_off
 
 RUNS_MAX: Final = 60
-"""On how many of the first seeds of `verify` every claim judges every mutant."""
+"""Maximum number of seeds on which every claim checks every mutant. They are the first seeds of `upheld verify`."""
 
 
-def kills_by_runs(group: RunGroup, owed: frozenset[str], runs: int) -> tuple[str, dict[str, int]]:
-    """Which claims of a group refute its mutant; what a worker does to find out.
+def kills_by_runs(group: RunGroup, required: frozenset[str], runs: int) -> tuple[str, dict[str, int]]:
+    """Find the claims of a run group that kill its mutant. Runs in a worker.
 
     Args:
-        group: of the mutant.
-        owed: the claims that must refute it: they are given more seeds, if they need them.
-        runs: how many seeds all claims have.
+        group: The run group of the mutant.
+        required: The claims that must kill it; they get up to `SEEDS_MAX` seeds.
+        runs: The number of seeds for the other claims.
 
     Returns:
-        The system with its mutant; and by claim, how many seeds it took.
+        The system with its mutant, and the number of seeds that each killing claim needed.
     """
     found: dict[str, int] = {}
     for seed in range(SEEDS_MAX):
-        left = [each for each in group.properties if each.claim not in found and (seed < runs or each.claim in owed)]
+        left = [
+            each for each in group.properties if each.claim not in found and (seed < runs or each.claim in required)
+        ]
         if not left:
             break
         run = group.run(group.plan(seed))
@@ -44,7 +49,7 @@ def kills_by_runs(group: RunGroup, owed: frozenset[str], runs: int) -> tuple[str
 def kills_by_examination(
     origin: str, claim: str, system: str, mutants: Sequence[str], seed: int
 ) -> tuple[str, dict[str, int]]:
-    """The same of an examination, which needs no runs."""
+    """Return the same as `kills_by_runs` for an `Examination`, which needs no runs."""
     verdict = examine(origin, claim, "reference", mutants, seed)
     return f"{system} {'+'.join(mutants)}", {claim: 1} if isinstance(verdict, Refuted) else {}
 
@@ -52,50 +57,67 @@ def kills_by_examination(
 def measure(
     registry: Registry, systems: Sequence[str], *, engine: Engine, report: Tell = lambda _: None
 ) -> dict[str, Kills]:
-    """Let every claim that one run can refute judge every mutant of these systems' references.
+    """Check every mutant of these systems against every claim that a single run can refute.
 
     Raises:
-        RuntimeError: a run killed its worker, or hung.
+        RuntimeError: A run killed its worker or hung.
     """
-    jobs, bred = [], dict[str, list[str]]()
+    return collect_kills(registry, systems, work_off(engine, list(kill_jobs(registry, systems)), report))
+
+
+def kill_jobs(registry: Registry, systems: Sequence[str]) -> Iterator[Job]:
+    """Yield the jobs that compute the kill matrices of these systems."""
     for system in systems:
         reference, claims = registry.system(system).variants["reference"], refutable(registry, system, "reference")
-        bred[system] = ["+".join(mutation.names) for mutation in mutations(reference)]
         for mutation in mutations(reference):
-            owed = frozenset(claim.id for claim in claims if mutation.mutant in claim.killers)
-            groups = run_groups(claims, registry, Options(mutants=mutation.names))
-            jobs += [
-                Job(group.name, partial(kills_by_runs, group, owed), (min(RUNS_MAX, reference.runs),))
-                for group in groups
-            ]
+            required = frozenset(claim.id for claim in claims if mutation.mutant in claim.must_kill)
+            for group in run_groups(claims, registry, Options(mutants=mutation.names)):
+                yield Job(group.name, partial(kills_by_runs, group, required), (min(RUNS_MAX, reference.runs),))
             for claim in _examined(registry, system):
-                if mutation.mutant in claim.killers:
+                if mutation.mutant in claim.must_kill:
                     work = partial(
                         kills_by_examination, registry.origin_of_claim(claim.id), claim.id, system, mutation.names
                     )
-                    jobs.append(Job(f"examine {claim.id} of {'+'.join(mutation.names)}", work, (0,)))
+                    yield Job(f"examine {claim.id} of {'+'.join(mutation.names)}", work, (0,))
+
+
+def collect_kills(
+    registry: Registry, systems: Sequence[str], results: Mapping[str, Mapping[int, Any]]
+) -> dict[str, Kills]:
+    """Return the kill matrix of each system, given the results of its `kill_jobs`."""
     found: dict[str, dict[str, int]] = {}
-    for by_runs in work_off(engine, jobs, report).values():
+    for by_runs in results.values():
         for mutant, claims_found in by_runs.values():
             found.setdefault(mutant, {}).update(claims_found)
     return {
         system: {
-            mutant: {claim: took for claim in registry.claims if (took := found[f"{system} {mutant}"].get(claim))}
-            for mutant in mutants
+            mutant: {claim: seeds for claim in registry.claims if (seeds := found[f"{system} {mutant}"].get(claim))}
+            for mutant in ("+".join(each.names) for each in mutations(registry.system(system).variants["reference"]))
         }
-        for system, mutants in bred.items()
+        for system in systems
     }
 
 
+def with_provenance(kills: Kills, system: str, registry: Registry) -> StoredKills:
+    """Return a newly computed kill matrix with its seed limits and the digest of the current code."""
+    seeds = min(RUNS_MAX, registry.system(system).variants["reference"].runs)
+    return StoredKills(seeds=seeds, seeds_max=SEEDS_MAX, code=kills_digest(system, registry), kills=kills)
+
+
+def store_kills(result: StoredKills, path: Path) -> None:
+    """Write a kill matrix to a file."""
+    path.write_bytes(msgspec.json.format(msgspec.json.encode(result)) + b"\n")
+
+
 def weaknesses(registry: Registry, system: str, kills: Kills) -> Iterator[str]:
-    """Which claims do not refute what they must, or nothing at all."""
+    """Yield a message for each claim that misses a mutant that it must kill, or kills no mutant at all."""
     for claim in (*refutable(registry, system, "reference"), *_examined(registry, system)):
         killed = {mutant.partition("+")[0] for mutant, claims in kills.items() if claim.id in claims}
-        yield from (f"{claim.id} does not refute {mutant}" for mutant in claim.killers if mutant not in killed)
-        if not killed and not claim.killers:
+        yield from (f"{claim.id} does not refute {mutant}" for mutant in claim.must_kill if mutant not in killed)
+        if not killed and not claim.must_kill:
             yield f"{claim.id} refutes no mutant"
 
 
 def _examined(registry: Registry, system: str) -> list[Claim]:
-    """The examinations of a system that are to refute some of its mutants."""
-    return [claim for claim in registry.claims_of(system) if isinstance(claim.by, Examination) and claim.killers]
+    """Return the examinations of a system that must kill some mutant."""
+    return [claim for claim in registry.claims_of(system) if isinstance(claim.by, Examination) and claim.must_kill]

@@ -1,4 +1,4 @@
-"""The parameters of runs: those that systems share, and how a history tells those of its run."""
+"""Settings that several systems share, and access to the settings recorded in a history."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ..histories.evidence import Evidence
 from ..impl.node import MS
 
 USUAL_FAULTS: Final = frozenset({"loss", "duplication", "delay", "partition", "crash"})
-"""What every system of the guide has to bear."""
+"""The fault kinds that every system of the guide must tolerate."""
 
 LOG_SETTINGS: Final = {
     "election_min_ns": 50 * MS,
@@ -18,16 +18,16 @@ LOG_SETTINGS: Final = {
     "sessions_max": 1000,
     "snapshot_every": 20,
 }
-"""Of a replicated log with a leader."""
+"""Default settings of a leader-based replicated log."""
 
 
 def setting(evidence: Evidence, name: str) -> int:
-    """A parameter of the system."""
-    told: Any = evidence.history.header.extra
-    return int(told["settings"][name])
+    """Return a setting of the system in this run."""
+    extra: Any = evidence.history.header.extra
+    return int(extra["settings"][name])
 
 
 def client_timeout_ns(evidence: Evidence) -> int:
-    """How long clients wait for an answer."""
-    told: Any = evidence.history.header.extra
-    return int(told["client_timeout_ns"])
+    """Return the client timeout of this run."""
+    extra: Any = evidence.history.header.extra
+    return int(extra["client_timeout_ns"])

@@ -1,4 +1,4 @@
-"""Where results come from: all that decides what a campaign finds, told so that two campaigns can be compared."""
+"""The inputs that determine the results of a campaign, in a form that lets two campaigns be compared."""
 
 from __future__ import annotations
 
@@ -20,17 +20,17 @@ TOLD: Final = (
     "settings",
     "claims",
 )
-"""What decides the runs of a group, besides its system."""
+"""The fields that determine the runs of a group, besides its system."""
 
 
 def provenance(groups: Sequence[RunGroup], registry: Registry, seeds: range) -> dict[str, Any]:
-    """The campaign over these groups, as JSON can say it: the seeds, the groups with their claims, and the code."""
+    """Return the seeds, run groups and code digest of a campaign as JSON values."""
     origins = [group.origin for group in groups]
     origins += [registry.origin_of_claim(claim) for group in groups for claim in group.claims]
-    told = list(map(_group, groups))
-    return {"seed": seeds.start, "runs": len(seeds), "groups": told, "code": code_digest(origins)}
+    described = list(map(_group, groups))
+    return {"seed": seeds.start, "runs": len(seeds), "groups": described, "code": code_digest(origins)}
 
 
 def _group(group: RunGroup) -> dict[str, Any]:
-    """All of a group but where things lie on this machine."""
+    """Describe a group without any paths of this machine."""
     return {"system": group.system.name, **{name: getattr(group, name) for name in TOLD}}

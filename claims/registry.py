@@ -1,7 +1,7 @@
-"""Which systems and claims there are: ours, those of installed plug-ins, and those of modules that a user names.
+"""The registry of systems and claims: built-in ones, those of installed plug-ins, and those of a user's modules.
 
-A module that is registered exports `SYSTEM`, `CLAIMS` (a sequence), or both. It is found through the entry-point group
-`upheld.systems`, or by its name or file on the command line. Its *origin* finds it again in any process.
+A registered module exports `SYSTEM`, `CLAIMS` (a sequence), or both. It is found through the entry-point group
+`upheld.systems`, or is named on the command line. Its *origin* (dotted name or path) loads it in any process.
 """
 
 from __future__ import annotations
@@ -41,17 +41,17 @@ BUILT_IN: Final = (
     f"{HOME}.convergence.crdts",
     f"{HOME}.convergence.eventual",
 )
-"""Our own modules, for a checkout that is on the path without being installed."""
+"""The built-in modules. They are listed here so that a checkout works without being installed."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Module:
-    """What a module registers.
+    """The contents of a registered module.
 
     Attributes:
-        origin: its dotted name, or the absolute path of its file.
-        system: the system that it has, if any.
-        claims: what it says, and what is said of every system that names an experiment (`cap.classes`).
+        origin: Its dotted name, or the absolute path of its file.
+        system: Its system, if any.
+        claims: Its claims, plus the CAP claim of a system that defines an experiment (`cap.classes`).
     """
 
     origin: str
@@ -64,11 +64,11 @@ class Registry:
     """Systems and claims, in the order of their modules.
 
     Attributes:
-        modules: where they come from.
-        problems: why installed plug-ins are not among them.
+        modules: The registered modules.
+        problems: One message for each installed plug-in that failed to load.
 
     Raises:
-        UsageError: two modules have a system of the same name, or a claim of the same id.
+        UsageError: Two modules define the same system name or claim id.
     """
 
     modules: tuple[Module, ...]
@@ -99,10 +99,10 @@ class Registry:
         return tuple(dict.fromkeys(claim.chapter for claim in self.claims.values()))
 
     def system(self, name: str) -> System:
-        """The system of that name, or of that module.
+        """Return the system with this name, or the system of this module.
 
         Raises:
-            UsageError: there is none; the text names those that are near.
+            UsageError: There is no such system; the message suggests similar names.
         """
         module = self._origins.get(origin_of_file(name) or name)
         if module is not None and module.system is not None:
@@ -112,21 +112,21 @@ class Registry:
         return self.systems[name]
 
     def claim(self, name: str) -> Claim:
-        """The claim with that id.
+        """Return the claim with this id.
 
         Raises:
-            UsageError: there is none; the text names those that are near.
+            UsageError: There is no such claim; the message suggests similar ids.
         """
         if name not in self.claims:
             raise no_such("claim", name, self.claims)
         return self.claims[name]
 
     def claims_of(self, system: str) -> tuple[Claim, ...]:
-        """What is said about a system, in order."""
+        """Return the claims about a system, in order."""
         return tuple(claim for claim in self.claims.values() if self.system_of(claim) == system)
 
     def system_of(self, claim: Claim) -> str:
-        """The name of the system that a claim is about; "" for one about several, and for an examination about none."""
+        """Return the name of the system that a claim is about, or "" if it is about several or none."""
         match claim.by:
             case Trials(system=name):
                 return name
@@ -137,45 +137,45 @@ class Registry:
         return home.system.name if home.system else ""
 
     def is_about(self, claim: Claim, variant: str) -> bool:
-        """Whether the claim says something about that variant, and its system has it."""
+        """Return whether the claim applies to this variant and its system has the variant."""
         if variant not in claim.variants:
             return False
         return not isinstance(claim.by, Trials) or behaves_as(variant) in self.system(claim.by.system).variants
 
     def premises_of(self, claim: Claim) -> tuple[Claim, ...]:
-        """What a claim is derived from, if it is.
+        """Return the premises of a derived claim, or () for any other claim.
 
         Raises:
-            UsageError: there is no such claim; the text names those that are near.
+            UsageError: A premise does not exist; the message suggests similar ids.
         """
         wanted = claim.by.claims if isinstance(claim.by, Derived) else ()
         return tuple(self.claim(name) for each in wanted for name in fnmatch.filter(self.claims, each) or [each])
 
     def origin_of(self, system: str) -> str:
-        """The module that has this system."""
+        """Return the module that defines this system."""
         return next(m.origin for m in self.modules if m.system and m.system.name == self.system(system).name)
 
     def named_by_user(self, system: str) -> str:
-        """The module of this system, where nothing but a command line names it; "" where it is ours or installed."""
+        """Return the system's module if only the command line names it, or "" if it is built in or installed."""
         origin = self.origin_of(system)
         return "" if origin in {*BUILT_IN, *(point.module for point in _plugins())} else origin
 
     def origin_of_claim(self, name: str) -> str:
-        """The module that makes this claim."""
+        """Return the module that defines this claim."""
         wanted = self.claim(name)
         return next(module.origin for module in self.modules if wanted in module.claims)
 
     def select(self, names: Iterable[str] = ()) -> tuple[Claim, ...]:
-        """The claims with these ids, and those of these systems, chapters and modules, each once; of no names, all.
+        """Return the claims selected by these ids, systems, chapters and modules, each once. No names select all.
 
         Raises:
-            UsageError: a name means nothing here; the text names those that are near.
+            UsageError: A name is unknown; the message suggests similar names.
         """
         chosen = [claim for name in names for claim in self._meant(name)]
         return tuple({claim.id: claim for claim in chosen or self.claims.values()}.values())
 
     def knows(self, name: str) -> bool:
-        """Whether this is a claim, a system, a chapter or a module here."""
+        """Return whether `name` is a registered claim, system, chapter or module."""
         return name in self.claims or name in self.systems or name in self.chapters or name in self._origins
 
     @cached_property
@@ -197,53 +197,51 @@ class Registry:
 
 
 def behaves_as(variant: str) -> str:
-    """The variant whose behaviour decides what is derived for this one."""
+    """Return the variant that is run to test `variant`."""
     return "reference" if variant == AS_STATED else variant
 
 
 def open_registry(names: Iterable[str] = ()) -> Registry:
-    """All that is known: our own modules, installed plug-ins, and what these names say.
+    """Return a registry of the built-in modules, the installed plug-ins and the modules among `names`.
 
-    A name that is no claim, system or chapter is taken for a module: the path of a file, or a dotted name. A plug-in that is
-    broken is left out, and is a problem of the registry; nobody who did not ask for it should suffer from it.
+    A name that is not a claim, system or chapter is treated as a file path or a dotted module name. A broken plug-in is
+    skipped and listed in `Registry.problems`, so that it does not affect unrelated commands.
 
     Raises:
-        UsageError: a module that was named cannot be imported, or exports neither SYSTEM nor CLAIMS.
+        UsageError: A named module cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
-    standing = Registry(tuple(load(origin) for origin in BUILT_IN))
+    registry = Registry(tuple(load(origin) for origin in BUILT_IN))
     for point in _plugins():
         try:
-            standing = Registry((*standing.modules, load(point.module)), standing.problems)
+            registry = Registry((*registry.modules, load(point.module)), registry.problems)
         except UsageError as problem:
-            told = f"the plug-in {point.name} is left out: {problem}"
-            standing = Registry(standing.modules, (*standing.problems, told))
-    named = [origin_of_file(name) or name for name in names if not standing.knows(name)]
-    more = [load(origin) for origin in dict.fromkeys(named) if is_module(origin) and not standing.knows(origin)]
-    return Registry((*standing.modules, *more), standing.problems)
+            message = f"skipping the plug-in {point.name}: {problem}"
+            registry = Registry(registry.modules, (*registry.problems, message))
+    named = [origin_of_file(name) or name for name in names if not registry.knows(name)]
+    more = [load(origin) for origin in dict.fromkeys(named) if is_module(origin) and not registry.knows(origin)]
+    return Registry((*registry.modules, *more), registry.problems)
 
 
 def load(origin: str) -> Module:
-    """The module at that origin, imported once.
+    """Import the module at `origin`, at most once.
 
     Raises:
-        UsageError: it cannot be imported, or exports neither SYSTEM nor CLAIMS.
+        UsageError: It cannot be imported, or exports neither SYSTEM nor CLAIMS.
     """
     module = import_plugin(origin)
     system, claims = getattr(module, "SYSTEM", None), getattr(module, "CLAIMS", ())
     if system is None and not claims:
         raise UsageError(f"{as_typed(origin)}: exports neither SYSTEM nor CLAIMS")
     if system is not None and not isinstance(system, System):
-        raise UsageError(
-            f"{as_typed(origin)}: SYSTEM is a {type(system).__name__}; it should be a harness.system.System"
-        )
-    strangers = [claim for claim in claims if not isinstance(claim, Claim)]
-    if strangers:
-        raise UsageError(f"{origin}: {strangers[0]!r} in CLAIMS is no claims.claim.Claim")
+        raise UsageError(f"{as_typed(origin)}: SYSTEM is a {type(system).__name__}; it must be an upheld.System")
+    invalid = [claim for claim in claims if not isinstance(claim, Claim)]
+    if invalid:
+        raise UsageError(f"{origin}: {invalid[0]!r} in CLAIMS is not an upheld.Claim")
     return Module(origin=origin, system=system, claims=(*claims, *(class_claims(system) if system else ())))
 
 
 def _plugins() -> list[EntryPoint]:
-    """The entry points of others, one for each module."""
+    """Return the third-party entry points, one per module."""
     found = sorted(entry_points(group=GROUP), key=lambda point: (point.module, point.name), reverse=True)
     return [
         point for module, point in sorted({point.module: point for point in found}.items()) if module not in BUILT_IN

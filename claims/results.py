@@ -1,4 +1,4 @@
-"""What came of putting claims to the test, as data: the table, the JSON and the report are made from it."""
+"""The results of testing claims, from which the terminal output, the JSON and the HTML report are built."""
 
 from __future__ import annotations
 
@@ -13,14 +13,15 @@ from ..harness.faults import kinds_of
 
 
 class FailureResult(msgspec.Struct, frozen=True, kw_only=True):
-    """One way in which a claim failed (or, for a *sometimes*, in which it was shown).
+    """One kind of failure of a claim, or one kind of witness of a *sometimes* claim.
 
     Attributes:
-        anomaly: its kind.
-        runs: how many runs failed so; only a campaign that keeps going counts beyond the first.
-        seed: the lowest seed that did; None for a plan of the corpus that was not made minimal.
-        story, plan_operations, plan_faults, history, plan, digest, replay: of its minimal run, as in `ClaimResult`; nothing
-            where it was not made minimal.
+        anomaly: The anomaly kind.
+        runs: The number of runs that failed this way. It exceeds 1 only with `--keep-going`.
+        seed: The lowest failing seed, or None for a corpus plan that was not shrunk.
+        story, plan_operations, plan_faults, history, plan, digest, replay: The shrunk run, as in `ClaimResult`. Empty
+            if
+            the failure was not shrunk.
     """
 
     anomaly: str
@@ -36,32 +37,32 @@ class FailureResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
-    """One row: a claim about one variant of a system.
+    """The result of one claim for one variant of a system.
 
     Attributes:
-        id, chapter, system, variant, kind, statement: as in the claim.
-        verdict: `upheld`, `refuted` or `undecided`, of the claim as it is stated (a *sometimes* that was shown is upheld).
-        reason: why it is undecided, or what the verdict rests on.
-        runs: judged runs in which the claim was at risk.
-        runs_undecided, runs_vacuous: runs that were made and prove nothing.
-        at_risk: how often the antecedent happened in all of them.
-        operations: operations judged.
-        series: the first runs in the order of their seeds: `upheld`, `refuted`, `undecided` or `vacuous`, and how many
-            operations each had.
-        faults: how often each kind fired.
-        failure_rate_below: with 95 % confidence, under this distribution of plans; None unless *always* and upheld.
-        mutants_killed: names of the mutants of its reference that the claim refutes (`claims.power`); None: not measured.
-        anomaly: its kind.
-        story: the sentences of the anomaly (or of the witness of a *sometimes*).
-        seed: the lowest seed that showed it.
-        plan_operations, plan_faults: the size of the minimal plan.
-        history, plan: absolute paths in the store.
-        digest: of the minimal run, or of the first seed's.
-        replay: the command that replays it.
-        required: whether the reference must have it.
-        source: where the claim stands, as in the claim.
-        vagueness: of several that are refuted, the one with the least says most directly what is broken.
-        failures: every way in which it failed, that with the lowest seed first: the row tells of that one.
+        id, chapter, system, variant, kind, statement, source, required: As in the claim.
+        verdict: `upheld`, `refuted` or `undecided`. A *sometimes* claim with a witness is upheld.
+        reason: Why it is undecided, or the basis of the verdict.
+        runs: The number of conclusive runs: those that were decided and put the claim at risk.
+        runs_undecided, runs_vacuous: The numbers of inconclusive runs.
+        at_risk: The sum of the antecedent over the conclusive runs.
+        operations: The number of operations checked.
+        series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs.
+        faults: How often each fault kind fired.
+        failure_rate_below: A 95% upper confidence bound on the failure rate under this distribution of plans. None
+            unless
+            an *always* claim is upheld.
+        mutants_killed: The mutants that the claim kills according to the stored kill matrix, or None if there is none.
+        anomaly: The anomaly kind.
+        story: The explanation of the anomaly, or of the witness of a *sometimes* claim.
+        seed: The lowest seed that produced it.
+        plan_operations, plan_faults: The size of the shrunk plan.
+        history, plan: Absolute paths in the store.
+        digest: The digest of the shrunk run, or else of the first seed's run.
+        replay: The command that replays the shrunk run.
+        evidence: Further facts, which depend on the kind of claim.
+        vagueness: The rank among refuted claims; the lowest locates the bug most precisely.
+        failures: Every kind of failure, lowest seed first. The other fields describe the first.
     """
 
     id: str
@@ -98,18 +99,18 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
-    """The runs of one group, whatever its claims say of them.
+    """Statistics of the runs of one group, independent of its claims.
 
     Attributes:
-        system, variant, mutants, workload, profile, settings: what was run.
-        runs: how many.
-        asked: how many there were to be.
-        cut_short: why there are fewer; an empty text where nothing ended the campaign before its time.
-        completed: those that completed the minimum of the workload while faults acted.
-        unproven: why the others prove nothing, with how many of them; lost seeds, too, by name.
-        faults: how often each kind fired; 0 for those of the budget that never did.
-        spared: kinds that were asked for and that the budget leaves out.
-        findings: exceptions in handlers, with how often.
+        system, variant, mutants, workload, profile, settings: What was run.
+        runs: The number of runs made.
+        asked: The number of runs requested.
+        cut_short: Why the campaign stopped early, or "" if it did not.
+        completed: The number of runs that completed the workload's minimum under faults.
+        unproven: The number of other runs, by reason. Lost seeds are included by name.
+        faults: How often each fault kind fired; 0 for kinds in the fault budget that never did.
+        spared: Requested fault kinds that are outside the fault budget.
+        findings: Exceptions raised in handlers, with their counts.
     """
 
     system: str
@@ -129,12 +130,12 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of running one system.
+    """The result of running one system.
 
     Attributes:
-        claims: one for each claim that was judged.
-        groups: one for each group of runs.
-        states: how much of its specification they came through; None: it has none, or nobody asked.
+        claims: One result per checked claim.
+        groups: One result per run group.
+        states: Coverage of the specification's states, or None if there is no specification or it was not measured.
     """
 
     claims: list[ClaimResult]
@@ -143,7 +144,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
-    """What came of the runs of a campaign, which may have been cut short."""
+    """Return the run statistics of a campaign."""
     group = campaign.group
     return GroupResult(
         system=group.system.name,
@@ -164,7 +165,7 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
 
 
 def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureResult, ...]:
-    """Every kind of failure (or of run that shows a *sometimes*), lowest seed first; a replay has to name the module."""
+    """Return each kind of failure of a claim, lowest seed first. `module` is appended to the replay commands."""
     return tuple(_failure(claim, campaign, kind, module) for kind in campaign.tallies[claim].failures)
 
 

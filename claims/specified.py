@@ -1,4 +1,4 @@
-"""The specification that a system is claimed to refine, and which of its states runs come through."""
+"""State coverage of the specification that a system is claimed to refine."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ from .registry import Registry
 
 
 def observed(group: RunGroup, registry: Registry, options: Options) -> RunGroup:
-    """The group, whose runs tell their states if these are wanted and its system has a specification.
+    """Return the group, set up to record specification states if they are needed and the system has a specification.
 
     Raises:
-        UsageError: runs are to be guided, and there is nothing to guide them by, or all seeds are to be judged.
+        UsageError: Coverage-guided search was requested without a specification, or together with `--keep-going`.
     """
     claim = refining(registry, group.system.name, group.variant)
     if options.is_guided and options.keeps_going:
-        raise UsageError("--guide chooses plans, and --keep-going judges those of all seeds; leave one of them out")
+        raise UsageError("--guide (coverage-guided search) cannot be combined with --keep-going; omit one of them")
     if options.is_guided and claim is None:
         raise UsageError(
-            f"--guide spec: no claim holds {group.system.name} {group.variant} against a specification; run it without"
+            f"--guide spec: no claim checks {group.system.name} {group.variant} against a specification; omit --guide"
         )
     if claim is None or options.results or not (options.is_guided or options.counts_states):
         return group
@@ -40,7 +40,7 @@ def observed(group: RunGroup, registry: Registry, options: Options) -> RunGroup:
 
 
 def reached_by(campaigns: Sequence[Campaign], registry: Registry) -> StatesReached | None:
-    """What the runs of one system came through; None where nobody looked."""
+    """Return the specification states that the campaigns of one system reached, or None if none were recorded."""
     reached = {state for campaign in campaigns for state in campaign.guide.visits}
     group = campaigns[0].group
     claim = refining(registry, group.system.name, group.variant)
@@ -49,18 +49,21 @@ def reached_by(campaigns: Sequence[Campaign], registry: Registry) -> StatesReach
 
 
 def refining(registry: Registry, system: str, variant: str) -> Claim | None:
-    """The claim that holds a variant of a system against a specification, if there is one."""
+    """Return the claim that checks a variant against a specification, if there is one."""
     claims = registry.claims_of(system)
     return next((claim for claim in claims if _map_of(claim) and registry.is_about(claim, variant)), None)
 
 
 def _map_of(claim: Claim) -> LogMap | None:
-    return claim.by.judge.mapping if isinstance(claim.by, Trials) and isinstance(claim.by.judge, Refines) else None
+    return claim.by.checker.mapping if isinstance(claim.by, Trials) and isinstance(claim.by.checker, Refines) else None
 
 
 def _states(origin: str, name: str, evidence: Evidence) -> list[Arrival]:
-    """The states of a run, by the map of that claim; in any process. Places are those of notes: a trace has no header."""
+    """Return the specification states of a run, using the trace mapping of a claim. Works in any process.
+
+    Positions are converted to note indices, because a trace has no header line.
+    """
     mapping = _map_of(claim_at(origin, name))
-    assert mapping is not None, f"{name} had a map when it was loaded first"
+    assert mapping is not None, f"{name} had a trace mapping when it was first loaded"
     arrivals = came_through(mapping, notes(evidence.trace))
     return [each._replace(place=each.place - 1 if each.place else None) for each in arrivals]

@@ -1,4 +1,4 @@
-"""Puts claims to the test: runs under faults, judged where they are made, the first failure of each claim made minimal."""
+"""Testing of claims in the simulator: runs under faults, checked in the workers, with each first failure shrunk."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ from .results import ClaimResult, SystemResult
 from .specified import observed, reached_by
 
 RUNS: Final = 1000
-"""How many seeds a run group has, unless somebody says otherwise."""
+"""Default number of seeds per run group."""
 
 
 class Interrupted(KeyboardInterrupt):
-    """Somebody interrupted it; `results` says what had come of it by then, as if that were all."""
+    """Raised on a keyboard interrupt; `results` holds the results obtained so far."""
 
     def __init__(self, results: Any) -> None:
         super().__init__()
@@ -49,16 +49,17 @@ class Interrupted(KeyboardInterrupt):
 
 
 class Replayed(msgspec.Struct, frozen=True, kw_only=True):
-    """What a replay gave.
+    """The result of replaying a plan.
 
     Attributes:
-        run: the run itself, with its plan, its evidence and a full trace.
-        results: one for each claim that the plan names (or all of its system's), as `verify` tells them.
-        verdicts: by claim, as its checker gave it; of a *sometimes* claim it is about the opposite.
-        digest: of this run.
-        expected: the digest that the plan expects; "" when it expects none.
-        is_same_code: whether the code is that of the plan's run; None: the plan does not say.
-        differs_at: the first event that is another one than in the run that was kept beside the plan; None: none, or none was.
+        run: The run, with its plan, its evidence and a full trace.
+        results: One result per claim that the plan names, or per claim of its system if it names none.
+        verdicts: The checkers' verdicts by claim. For a *sometimes* claim, the verdict is on its negation.
+        digest: The digest of this run.
+        expected: The digest that the plan expects, or "".
+        is_same_code: Whether the code is unchanged since the plan was saved, or None if the plan does not record it.
+        differs_at: The index of the first event that differs from the saved history. None if there is no difference or
+            no saved history.
     """
 
     run: Run
@@ -73,42 +74,46 @@ class Replayed(msgspec.Struct, frozen=True, kw_only=True):
 def verify(
     claims: Sequence[Claim], registry: Registry, options: Options, variants: Sequence[str] = ("reference",)
 ) -> list[ClaimResult]:
-    """Put claims to the test, each about each of these variants that it is said about.
+    """Test each claim on each of the variants that it applies to.
 
     Args:
-        claims: what to test; `registry.select(names)` chooses them.
-        registry: where their systems are found.
-        options: how; `runs` is how many judged runs a claim needs.
-        variants: `reference`, `as-written`, `as-meant`, `as-stated`.
+        claims: The claims, for example from `registry.select(names)`.
+        registry: The registry of their systems.
+        options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
+        variants: Any of `reference`, `as-written`, `as-meant` and `as-stated`.
 
     Returns:
-        One result for each claim and variant, in the order of claims, then of variants; the same for the same arguments
-        whatever the engine (unless the budget ended it).
+        One result per claim and variant, ordered by claim and then by variant. Results do not depend on the executor,
+        unless the time limit is reached.
 
     Raises:
-        NondeterministicRun: a system is not deterministic.
-        Interrupted: somebody interrupted it.
+        NondeterministicRun: A system is not deterministic.
+        Interrupted: The user interrupted the run.
     """
-    about = _with_premises(claims, variants, registry)
+    by_variant = _with_premises(claims, variants, registry)
     groups = [
-        group for variant in about for group in run_groups(about[variant], registry, replace(options, variant=variant))
+        group
+        for variant in by_variant
+        for group in run_groups(by_variant[variant], registry, replace(options, variant=variant))
     ]
-    kept = list(map(_over_kept, of_kept_failures(groups)))
+    regressions = list(map(_over_kept, of_kept_failures(groups)))
     campaigns = [_until_decided(group, set(), options) for group in groups]
     examined: dict[tuple[str, str], Verdict] = {}
     with Runner(options) as runner:
-        for claim, built in ((claim, variant) for variant in about for claim in about[variant]):
+        for claim, tested in ((claim, variant) for variant in by_variant for claim in by_variant[variant]):
             if isinstance(claim.by, Examination):
-                work = partial(examine, registry.origin_of_claim(claim.id), claim.id, built, tuple(options.mutants))
-                then = partial(examined.__setitem__, (claim.id, built))
-                runner.also(f"examine {claim.id} of {built}", work, 0, then)
+                work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
+                then = partial(examined.__setitem__, (claim.id, tested))
+                runner.also(f"examine {claim.id} of {tested}", work, 0, then)
         runner.check(groups)
-        runner.run(kept)
-        failed = {(campaign.group.name, claim) for campaign in kept for claim in campaign.failed}
+        runner.run(regressions)
+        failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
         campaigns = [_until_decided(group, failed, options) for group in groups]
         runner.run(campaigns)
         runner.finish()
-    outcomes = Outcomes(registry=registry, campaigns=[*kept, *campaigns], examined=examined, cut_short=runner.cut_short)
+    outcomes = Outcomes(
+        registry=registry, campaigns=[*regressions, *campaigns], examined=examined, cut_short=runner.cut_short
+    )
     results = [
         outcomes.result(claim, variant) for claim in claims for variant in variants if registry.is_about(claim, variant)
     ]
@@ -118,12 +123,12 @@ def verify(
 
 
 def _over_kept(group: RunGroup) -> Campaign:
-    """A campaign over the failures that were kept."""
+    """Return a campaign over the corpus plans of a group."""
     return Campaign(group, group.claims, range(len(group.kept)), needed=1, until="failed")
 
 
 def _until_decided(group: RunGroup, failed: Container[tuple[str, str]], options: Options) -> Campaign:
-    """A campaign over seeds, until all claims that have not failed before have what they need."""
+    """Return a campaign that runs until each claim that has not already failed has enough runs."""
     claims = [claim for claim in group.claims if (group.name, claim) not in failed]
     needed = options.runs or group.system.variant(group.variant).runs
     seeds = range(options.seed, options.seed + needed * SEEDS_PER_RUN)
@@ -131,7 +136,7 @@ def _until_decided(group: RunGroup, failed: Container[tuple[str, str]], options:
 
 
 def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: Registry) -> dict[str, list[Claim]]:
-    """By variant, which of these claims are about it, and what they are derived from."""
+    """Return, by variant, the claims that apply to it and their premises."""
     found: dict[str, dict[str, Claim]] = {variant: {} for variant in variants}
 
     def add(claim: Claim, variant: str) -> None:
@@ -143,37 +148,39 @@ def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: R
     for variant in variants:
         for claim in claims:
             add(claim, variant)
-    return {variant: list(mine.values()) for variant, mine in found.items()}
+    return {variant: list(by_id.values()) for variant, by_id in found.items()}
 
 
 def run_system(name: str, registry: Registry, options: Options, claims: Sequence[Claim] = ()) -> SystemResult:
-    """Run one system until something fails, or to the end; the first failure is made minimal and kept.
+    """Run one system until a claim fails or the seeds run out, then shrink and save the first failure.
 
     Args:
-        name: of the system, or the module that has it.
-        registry: where it is found.
-        options: how; `runs` is how many seeds each run group has.
-        claims: those that judge; none means all that are made about the variant, and say something about such runs.
+        name: The name of the system, or its module.
+        registry: The registry of the system.
+        options: How to run. `options.runs` is the number of seeds per run group.
+        claims: The claims to check. By default, all that apply to the variant and to runs with these options.
 
     Returns:
-        What came of each claim that was judged, and of the runs. Unless the campaign keeps going, at most one claim, that
-        with the lowest seed, has a plan, a story and a replay line.
+        The results of the claims and run groups. Without `options.keeps_going`, at most one claim has a plan, an
+        explanation and a replay command.
 
     Raises:
-        UsageError: a system, variant, mutant, workload or profile that does not exist, or no claim to judge; or the file of
-            results belongs to another campaign.
-        Interrupted: somebody interrupted it.
+        UsageError: The system, variant, mutant, workload or profile does not exist, there is no claim to check, or the
+            results file belongs to another campaign.
+        Interrupted: The user interrupted the run.
     """
     system = registry.system(name)
     system.variant(options.variant, options.mutants)
-    about = [claim for claim in claims or registry.claims_of(system.name) if registry.is_about(claim, options.variant)]
-    judged = [claim for claim in about if isinstance(claim.by, Trials) and claim.by.system == system.name]
-    if not judged:
-        raise UsageError(f"nothing is said about {system.name} {options.variant}, so no run of it can be judged")
+    applicable = [
+        claim for claim in claims or registry.claims_of(system.name) if registry.is_about(claim, options.variant)
+    ]
+    checked = [claim for claim in applicable if isinstance(claim.by, Trials) and claim.by.system == system.name]
+    if not checked:
+        raise UsageError(f"no claim applies to runs of {system.name} {options.variant}; see `upheld list claims`")
     if not claims:
-        judged = [claim for claim in judged if _speaks_of(claim, options)] or judged
+        checked = [claim for claim in checked if _speaks_of(claim, options)] or checked
     _require_room(system, options)
-    groups = [observed(group, registry, options) for group in run_groups(judged, registry, options)]
+    groups = [observed(group, registry, options) for group in run_groups(checked, registry, options)]
     seeds = range(options.seed, options.seed + (options.runs or RUNS))
     campaigns = [_over_all(seeds, group, options) for group in groups]
     with Runner(options) as runner:
@@ -185,20 +192,20 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
             with open_journal(options.results, provenance(groups, registry, seeds), seeds) as journal:
                 runner.run_to_end(campaigns, journal)
     outcomes = Outcomes(registry=registry, campaigns=campaigns, share_min=options.share_min, cut_short=runner.cut_short)
-    found = SystemResult(
-        claims=[outcomes.result(claim, options.variant) for claim in judged],
+    result = SystemResult(
+        claims=[outcomes.result(claim, options.variant) for claim in checked],
         groups=outcomes.groups(),
         states=reached_by(campaigns, registry),
     )
     if runner.is_interrupted:
-        raise Interrupted(found)
-    return found
+        raise Interrupted(result)
+    return result
 
 
 def _speaks_of(claim: Claim, options: Options) -> bool:
-    """Whether a claim says anything about runs of this size and with these faults.
+    """Return whether a claim applies to runs with this cluster size and these faults.
 
-    What is said of a single node says nothing about five, and what holds without faults nothing about runs with them.
+    A claim about a single node does not apply to five, nor a claim about fault-free runs to runs with faults.
     """
     assert isinstance(claim.by, Trials)
     is_calm = claim.by.faults == "calm" and options.faults not in {None, "calm"}
@@ -206,53 +213,51 @@ def _speaks_of(claim: Claim, options: Options) -> bool:
 
 
 def _over_all(seeds: range, group: RunGroup, options: Options) -> Campaign:
-    """A campaign over all of these seeds, whatever its claims need."""
+    """Return a campaign over all of these seeds, however few its claims need."""
     needed = group.system.variant(group.variant).runs
     return Campaign(group, group.claims, seeds, needed=needed, until="end" if options.keeps_going else "failed")
 
 
 def _require_room(system: System, options: Options) -> None:
-    """Some of the faults that were asked for must be within the budget.
-
-    Raises:
-        UsageError: none is.
-    """
+    """Raise a UsageError if none of the requested fault kinds is within the system's fault budget."""
     if not options.faults or options.beyond_budget:
         return
     asked, variant = kinds_of(options.faults), system.variant(options.variant, options.mutants)
     if asked and not kinds_within(system.budget, variant, options.faults, beyond_budget=False):
+        names = ", ".join(map(repr, asked))
+        faults, them = (f"fault {names} is", "it") if len(asked) == 1 else (f"faults {names} are", "them")
         raise UsageError(
-            f"{system.name} does not declare to survive {', '.join(asked)}; --beyond-budget does it nevertheless"
+            f"{faults} outside the fault budget of {system.name}; pass --beyond-budget to inject {them} anyway"
         )
 
 
 def replay(path: Path, registry: Registry, store: Store | None = None) -> Replayed:
-    """Run a plan again, with a full trace, and judge it.
+    """Rerun a plan with a full trace, and check it.
 
     Args:
-        path: of the plan.
-        registry: where its system is found.
-        store: where the run is kept; None keeps nothing.
+        path: The plan file.
+        registry: The registry of its system.
+        store: Where to save the run, or None to save nothing.
 
     Raises:
-        UsageError: the file holds no plan, or one of a system that nobody has registered.
+        UsageError: The file is not a plan, or its system is not registered.
     """
     plan = read_plan(path)
     if plan.system not in registry.systems:
         raise UsageError(
-            f"{as_typed(path)}: its system {plan.system} is not known here; name the file that has it, "
+            f"{as_typed(path)}: unknown system {plan.system}; name the file that defines it, "
             f"as in `upheld replay {as_typed(path)} {plan.system.replace('-', '_')}.py`"
         )
     system = registry.system(plan.system)
-    about = [each for each in registry.claims_of(system.name) if registry.is_about(each, plan.variant)]
-    claims = [registry.claim(name) for name in plan.claims] or about
+    applicable = [each for each in registry.claims_of(system.name) if registry.is_about(each, plan.variant)]
+    claims = [registry.claim(name) for name in plan.claims] or applicable
     run = run_plan(plan, system, trace="full")
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
-    verdicts = {asked.claim: group.judge(asked, run) for group in groups for asked in group.properties}
+    verdicts = {prop.claim: group.judge(prop, run) for group in groups for prop in group.properties}
     rows = [result_of_replay(registry.claim(name), plan, verdict, run.digest) for name, verdict in verdicts.items()]
     if store is not None:
-        told = [{"claim": name, **describe(verdict)} for name, verdict in verdicts.items()]
-        store.keep(f"replay-{run.digest[:12]}", run, told)
+        described = [{"claim": name, **describe(verdict)} for name, verdict in verdicts.items()]
+        store.keep(f"replay-{run.digest[:12]}", run, described)
     source = plan.expect.source
     return Replayed(
         run=run,
@@ -266,7 +271,7 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
 
 
 def _first_difference(path: Path, history: History) -> int | None:
-    """The index of the first event that a history does not share with that in the file; None where there is no such file."""
+    """Return the index of the first event that differs from the history in `path`; None if none does or it is unreadable."""
     try:
         before = read_history(path)
     except UpheldError:

@@ -1,10 +1,9 @@
-"""The zoo: systems that are broken on purpose, and how hard it is for the claims to find each of them.
+"""Searches for the failure of each mutant, and measures how many seeds the claims need to find it.
 
-A mutant breaks one rule of a reference. Where another rule makes up for that, the mutant alone does no harm that anybody
-could see: it names, in a class attribute `masked_by`, the classes that switch such rules off, and is looked for together
-with them.
+A mutant breaks one rule of a reference implementation. If another rule compensates, the mutant alone has no observable
+effect. Its class attribute `masked_by` then lists the classes that disable those rules, and it is tested with them.
 
-What is found is a function of the seeds; only processor times differ.
+The results depend only on the seeds, except for the CPU times.
 """
 
 from __future__ import annotations
@@ -31,21 +30,21 @@ from .groups import run_groups
 from .registry import Registry
 
 STARTS: Final = tuple(100_000 * number for number in range(5))
-"""Where a search begins: far apart, so that no two see the same seeds. The first is where `upheld run` begins, too."""
+"""The first seed of each search, far enough apart that searches do not overlap. `upheld run` also starts at 0."""
 
 SEEDS_MAX: Final = 4_000
-"""How many seeds a search may take."""
+"""Seed limit of one search."""
 
 ALONE_MAX: Final = 200
-"""How many seeds are spent on showing that a mutant with masks is not seen without them."""
+"""Seed limit for showing that a masked mutant is not detected without its masks."""
 
 
 class Mutation(msgspec.Struct, frozen=True):
-    """A mutant of a reference, and what has to be switched off for its fault to be seen; by their names.
+    """A mutant of a reference, with the masks needed to make its bug observable.
 
     Attributes:
-        mutant: its name.
-        masks: the names of its masks.
+        mutant: The name of the mutant.
+        masks: The names of its masks.
     """
 
     mutant: str
@@ -53,22 +52,22 @@ class Mutation(msgspec.Struct, frozen=True):
 
     @property
     def names(self) -> tuple[str, ...]:
-        """All of them, as `System.variant` takes them."""
+        """The mutant and its masks, in the form that `System.variant` takes."""
         return (self.mutant, *self.masks)
 
 
 def mutations(variant: Variant) -> Iterator[Mutation]:
-    """Every mutant of a variant, with its masks."""
+    """Yield every mutant of a variant with its masks."""
     for mutant in variant.mutants:
         masks: Sequence[type[Any]] = getattr(mutant, "masked_by", ())
         yield Mutation(kebab(mutant.__name__), tuple(kebab(mask.__name__) for mask in masks))
 
 
 def mutations_to_run(registry: Registry, system: str) -> list[Mutation]:
-    """The mutants of a system's reference that runs are to find: all but those that only an examination must refute."""
+    """Return the mutants that runs should detect: all except those that only an examination must kill."""
     claims = registry.claims_of(system)
-    examined = {name for claim in claims if isinstance(claim.by, Examination) for name in claim.killers}
-    run = {name for claim in claims if isinstance(claim.by, Trials) for name in claim.killers}
+    examined = {name for claim in claims if isinstance(claim.by, Examination) for name in claim.must_kill}
+    run = {name for claim in claims if isinstance(claim.by, Trials) for name in claim.must_kill}
     reference = registry.system(system).variants["reference"]
     return [each for each in mutations(reference) if each.mutant not in examined - run]
 
@@ -77,14 +76,14 @@ def mutations_to_run(registry: Registry, system: str) -> list[Mutation]:
 
 
 class SearchResult(msgspec.Struct, frozen=True):
-    """What a search came to.
+    """The result of a `MutantSearch`.
 
     Attributes:
-        tried: how many seeds it took.
-        cpu_s: processor time of making their runs and judging them, in seconds.
-        seed: the one that was refuted; None: none was.
-        failures: the kind of anomaly by claim, in the order of claims.
-        group: which of the groups the first of the claims belongs to.
+        tried: The number of seeds used.
+        cpu_s: The CPU seconds spent running and checking them.
+        seed: The failing seed, or None.
+        failures: The anomaly kind by claim, in claim order.
+        group: The index of the run group of the first failing claim.
     """
 
     tried: int
@@ -96,48 +95,48 @@ class SearchResult(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class MutantSearch:
-    """The work of going through seeds until a claim of these groups is refuted."""
+    """A job that tries seeds until a claim of these groups is refuted."""
 
     groups: tuple[RunGroup, ...]
     seeds_max: int = SEEDS_MAX
 
     def __call__(self, begin: int) -> SearchResult:
-        """What the seeds from `begin` on show."""
+        """Search the seeds from `begin` on."""
         started = time.process_time()
         for seed in range(begin, begin + self.seeds_max):
             failures: dict[str, str] = {}
             first = 0
             for number, group in enumerate(self.groups):
                 run = group.run(group.plan(seed))
-                for asked in group.properties:
-                    _, verdict = group.decide(asked, run)
+                for prop in group.properties:
+                    _, verdict = group.decide(prop, run)
                     if isinstance(verdict, Refuted):
                         first = first if failures else number
-                        failures[asked.claim] = verdict.anomaly.kind
+                        failures[prop.claim] = verdict.anomaly.kind
             if failures:
                 return SearchResult(seed - begin + 1, time.process_time() - started, seed, failures, first)
         return SearchResult(self.seeds_max, time.process_time() - started)
 
     def minimising(self, found: SearchResult, store: Store | None = None) -> Callable[[int], Minimal]:
-        """The work of making the first failure of the seed that was found minimal; call it with that seed."""
+        """Return a job that shrinks the first failure of `found`. Call it with the failing seed."""
         claim, kind = next(iter(found.failures.items()))
         return partial(minimise, self.groups[found.group], claim, kind, store)
 
 
 def groups_of(registry: Registry, system: str, mutants: Sequence[str]) -> tuple[RunGroup, ...]:
-    """The run groups that are to find a mutant of a reference: of the claims that must refute it, or else of all that may."""
+    """Return the run groups of the claims that must kill these mutants, or else of all refutable claims."""
     claims = refutable(registry, system, "reference")
-    killed = [claim for claim in claims if set(claim.killers) & set(mutants)]
+    killed = [claim for claim in claims if set(claim.must_kill) & set(mutants)]
     return tuple(run_groups(killed or claims, registry, Options(mutants=mutants)))
 
 
 def refutable(registry: Registry, system: str, variant: str) -> list[Claim]:
-    """The claims about a variant that one run can refute."""
+    """Return the claims about a variant that a single run can refute."""
     return [claim for claim in _tried(registry, system, variant) if claim.kind != "sometimes"]
 
 
 def showable(registry: Registry, system: str, variant: str) -> list[Claim]:
-    """The claims about a variant that one run can show."""
+    """Return the claims about a variant that a single run can witness."""
     return [claim for claim in _tried(registry, system, variant) if claim.kind == "sometimes"]
 
 
@@ -147,21 +146,21 @@ def _tried(registry: Registry, system: str, variant: str) -> Iterator[Claim]:
             yield claim
 
 
-# --- how hard each mutant is to find
+# --- calibration
 
 
 class Calibration(msgspec.Struct, frozen=True, kw_only=True):
-    """How hard a mutant is to find.
+    """The effort needed to detect a mutant.
 
     Attributes:
-        system: whose.
-        mutation: what was switched off.
-        found, searches: in how many of them it was found.
-        seeds: how many it took, the median of the searches that found it; None: none did.
-        cpu_s: the same of processor seconds, over all searches.
-        claims: those that refuted it, most often first.
-        operations, faults: the size of the minimal plan of the first search that found it; None: none did.
-        alone: of a mutant with masks: what came of the searches without them.
+        system: The name of the system.
+        mutation: The mutant and its masks.
+        found, searches: The number of searches that detected it, and the number of all searches.
+        seeds: The median number of seeds among the successful searches, or None if there were none.
+        cpu_s: The median CPU seconds over all searches.
+        claims: The claims that killed it, most frequent first.
+        operations, faults: The size of the shrunk plan of the first successful search, or None.
+        alone: For a masked mutant, the results of searching without the masks.
     """
 
     system: str
@@ -177,7 +176,7 @@ class Calibration(msgspec.Struct, frozen=True, kw_only=True):
 
 
 Tell: TypeAlias = Callable[[str], None]
-"""Told what has been done."""
+"""A callback that receives the name of each finished job."""
 
 
 def calibrate(
@@ -189,46 +188,46 @@ def calibrate(
     seeds_max: int = SEEDS_MAX,
     report: Tell = lambda _: None,
 ) -> list[Calibration]:
-    """MutantSearch for each mutant of the references of these systems, from each of these starts.
+    """Search for the failure of each mutant of these systems, once from each start.
 
     Args:
-        registry: where systems and claims are found.
-        systems: their names.
-        engine: does the work.
-        starts: the first seeds of the searches.
-        seeds_max: how many seeds a search may take.
-        report: is told what has been done.
+        registry: The registry of systems and claims.
+        systems: The names of the systems.
+        engine: The executor.
+        starts: The first seed of each search.
+        seeds_max: The seed limit of each search.
+        report: Called with the name of each finished job.
 
     Raises:
-        RuntimeError: a search killed its worker, or hung.
+        RuntimeError: A search killed its worker or hung.
     """
-    bred = [(system, each) for system in systems for each in mutations_to_run(registry, system)]
+    mutants = [(system, each) for system in systems for each in mutations_to_run(registry, system)]
     searches = {
-        _key(system, names): MutantSearch(groups_of(registry, system, names), most)
-        for system, mutation in bred
-        for names, most in ((mutation.names[:1], min(seeds_max, ALONE_MAX)), (mutation.names, seeds_max))
+        _key(system, names): MutantSearch(groups_of(registry, system, names), limit)
+        for system, mutation in mutants
+        for names, limit in ((mutation.names[:1], min(seeds_max, ALONE_MAX)), (mutation.names, seeds_max))
     }
-    told = work_off(engine, [Job(key, search, starts) for key, search in searches.items()], report)
-    found = {key: tuple(by_start[start] for start in starts) for key, by_start in told.items()}
+    results = work_off(engine, [Job(key, search, starts) for key, search in searches.items()], report)
+    found = {key: tuple(by_start[start] for start in starts) for key, by_start in results.items()}
     jobs = []
-    for system, mutation in bred:
+    for system, mutation in mutants:
         key = _key(system, mutation.names)
         first = next((each for each in found[key] if each.seed is not None), None)
         if first is not None and first.seed is not None:
             jobs.append(Job(key, searches[key].minimising(first), (first.seed,)))
     minimal = {key: by_seed.popitem()[1] for key, by_seed in work_off(engine, jobs, report).items()}
     return [
-        _calibration(system, mutation, found, minimal.get(_key(system, mutation.names))) for system, mutation in bred
+        _calibration(system, mutation, found, minimal.get(_key(system, mutation.names))) for system, mutation in mutants
     ]
 
 
 def work_off(
     engine: Engine, jobs: Sequence[Job], report: Tell, take: Callable[[str, Any], None] = lambda _key, _result: None
 ) -> dict[str, dict[int, Any]]:
-    """The results of jobs, by key and seed; `take` gets each with its key as it comes.
+    """Run jobs and return their results by key and seed. `take` receives each key and result as it arrives.
 
     Raises:
-        RuntimeError: one killed its worker, or hung.
+        RuntimeError: A job killed its worker or hung.
     """
     results: dict[str, dict[int, Any]] = {}
     for job in jobs:
@@ -249,16 +248,16 @@ def _key(system: str, names: Sequence[str]) -> str:
 def _calibration(
     system: str, mutation: Mutation, found: dict[str, tuple[SearchResult, ...]], minimal: Minimal | None
 ) -> Calibration:
-    mine = found[_key(system, mutation.names)]
-    hits = [each for each in mine if each.seed is not None]
+    searches = found[_key(system, mutation.names)]
+    hits = [each for each in searches if each.seed is not None]
     kills = Counter(claim for each in hits for claim in each.failures)
     return Calibration(
         system=system,
         mutation=mutation,
         found=len(hits),
-        searches=len(mine),
+        searches=len(searches),
         seeds=median(each.tried for each in hits) if hits else None,
-        cpu_s=median(each.cpu_s for each in mine),
+        cpu_s=median(each.cpu_s for each in searches),
         claims=tuple(claim for claim, _ in kills.most_common()),
         operations=minimal.operations if minimal else None,
         faults=minimal.faults if minimal else None,

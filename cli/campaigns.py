@@ -1,8 +1,9 @@
-"""What `upheld verify` and `upheld run` have in common: who works, for how long, and what is told meanwhile."""
+"""The options and the progress reporting that `upheld verify` and `upheld run` share."""
 
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from dataclasses import dataclass
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
@@ -17,44 +18,49 @@ if TYPE_CHECKING:
 
 
 NAMED_MAX: Final = 3
-"""So many claims that have failed are named meanwhile; of more, it is told how many they are."""
+"""Maximum number of variants, and of claims per variant, that the progress line names."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class CampaignOptions:
-    """The options of both commands, as the command line gives them."""
+    """The command-line options that both commands accept."""
 
-    jobs: Annotated[int | None, Option("--jobs", "-j", min=1, help="Processes; by default one per core.")] = None
-    engine: Annotated[
+    jobs: Annotated[int | None, Option("--jobs", "-j", min=1, help="Worker processes. Default: one per core.")] = None
+    executor: Annotated[
         str,
-        Option("--engine", help="What does the work: local (processes), dask (a cluster) or inline (this one)."),
+        Option(
+            "--executor",
+            "--engine",
+            help="Where runs execute: local (worker processes), dask (a cluster) or inline (this process).",
+        ),
     ] = "local"
     scheduler: Annotated[
         str | None,
-        Option("--scheduler", metavar="ADDRESS", help="Of a dask cluster; without it one is started here."),
+        Option("--scheduler", metavar="ADDRESS", help="Dask scheduler to use. Default: start a local cluster."),
     ] = None
     memory: Annotated[
-        str, Option("--memory", metavar="4G", help="What a process may hold; a seed that needs more is lost.")
+        str, Option("--memory", metavar="4G", help="Memory limit per worker; a seed that exceeds it is lost.")
     ] = "4G"
-    budget: Annotated[str | None, Option(metavar="2m", help="Stop early after this time.")] = None
-    fences: Annotated[
+    time_limit: Annotated[
+        str | None, Option("--time-limit", "--budget", metavar="2m", help="Stop early after this wall time.")
+    ] = None
+    determinism: Annotated[
         str,
         Option(
+            "--determinism",
             "--fences",
-            help="What becomes of a node that reads a clock or rolls dice of its own: strict (caught) or virtual "
-            "(answered).",
+            metavar="MODE",
+            help="If a node uses the system clock or RNG: fail (strict) or simulate the call (virtual).",
         ),
     ] = "strict"
-    details: Annotated[
-        bool, Option("--details", help="Each claim with its evidence, and what the runs were worth.")
-    ] = False
+    details: Annotated[bool, Option("--details", help="Show the evidence for each claim, and run statistics.")] = False
     store: StoreOption = STORE
 
-    def told(self, output: Output, line: ProgressLine, **more: Any) -> Options:
-        """All that a runner is told; `more` is what one command alone can say.
+    def to_options(self, output: Output, line: ProgressLine, **more: Any) -> Options:
+        """Return the runner's options, including the command-specific ones in `more`.
 
         Raises:
-            UsageError: an option has no such value.
+            UsageError: An option has an invalid value.
         """
         from ..harness.campaigns.engines import engine
         from ..harness.campaigns.options import Options
@@ -63,29 +69,29 @@ class CampaignOptions:
 
         return Options(
             engine=engine(
-                self.engine,
+                self.executor,
                 jobs=self.jobs or _cores(),
                 scheduler=self.scheduler,
                 memory_max=size(self.memory, "--memory"),
             ),
             seed=output.seed or 0,
-            fences=cast("Fences", one_of("--fences", self.fences, get_args(Fences))),
+            fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
             store=Store(self.store),
-            budget_s=seconds(self.budget, "--budget"),
+            budget_s=seconds(self.time_limit, "--time-limit"),
             progress=reporting(line),
             **more,
         )
 
 
 def _cores() -> int:
-    """How many this process may use."""
+    """Return the number of cores that this process may use."""
     return (len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()) or 1
 
 
 def reporting(line: ProgressLine) -> Report:
-    """What tells that line how far a campaign has come, how fast it goes, and what has failed.
+    """Return a callback that shows the run count, the rate and the refuted claims on the progress line.
 
-    The pace is that of the runs that were made since then: those that a file of results had before do not count.
+    The rate excludes runs that were resumed from a results file.
     """
     begun = monotonic()
 
@@ -93,13 +99,20 @@ def reporting(line: ProgressLine) -> Report:
         if progress.news:
             line.clear()
             complain(progress.news)
-        pace = (progress.done - progress.resumed) / max(monotonic() - begun, 0.001)
-        told = [f"{progress.done:,} of {progress.planned:,} runs"]
-        told += [f"{pace:,.0f}/s"] if progress.done < progress.planned else []
-        failures = sorted(progress.failures.items())
-        named = [f"{claim} refuted in {count:,}" for claim, count in failures]
-        told += named if len(named) <= NAMED_MAX else [f"{len(named)} claims refuted"]
-        doing = " ".join(word for word in progress.doing.split() if "=" not in word)  # settings are for --details
-        line.told = f"{doing}: {', '.join(told)}"
+        rate = (progress.done - progress.resumed) / max(monotonic() - begun, 0.001)
+        parts = [f"{progress.done:,} of {progress.planned:,} runs"]
+        parts += [f"{rate:,.0f}/s"] if progress.done < progress.planned else []
+        parts += [f"now {progress.doing}"] if progress.doing else []
+        line.told = ", ".join(parts) + _format_refuted(progress.failures)
 
     return report
+
+
+def _format_refuted(failures: Mapping[str, Mapping[str, int]]) -> str:
+    """List refuted claims after the system and variant that violated them, so truncation cannot separate the two."""
+    parts = []
+    for subject, claims in list(failures.items())[:NAMED_MAX]:
+        names = [claim if runs == 1 else f"{claim} in {runs:,} runs" for claim, runs in sorted(claims.items())]
+        parts.append(f"{subject} ({', '.join(names) if len(names) <= NAMED_MAX else f'{len(names)} claims'})")
+    parts += [f"and {len(failures) - NAMED_MAX} more"] if len(failures) > NAMED_MAX else []
+    return f"; refuted so far: {', '.join(parts)}" if parts else ""

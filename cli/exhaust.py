@@ -1,7 +1,8 @@
-"""`upheld exhaust`: puts claims to the test in every schedule of a system's own code, within small bounds."""
+"""`upheld exhaust`: bounded model checking of a system's implementation."""
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated
 
@@ -15,44 +16,44 @@ from .status import Status, status_of
 
 if TYPE_CHECKING:
     from ..claims.exhaustive.exhaust import Exhausted
-    from ..claims.exhaustive.kept import KeptSearch
+    from ..claims.exhaustive.kept import StoredSearch
     from ..claims.exhaustive.scoping import Scoped
+    from ..claims.registry import Registry
     from ..harness.campaigns.store import Store
     from ..harness.exhaustive.search import SearchOptions
 
 
 def exhaust(
     output: Output,
-    system: Annotated[
-        str | None, Argument(autocompletion=named("systems"), help="A system, or the file that has it.")
-    ] = None,
+    system: Annotated[str | None, Argument(autocompletion=named("systems"), help="System name or file.")] = None,
     *,
-    scope: Annotated[str | None, Option(metavar="NAME", help="One of the system's; by default its first.")] = None,
+    scope: Annotated[str | None, Option(metavar="NAME", help="Scope to explore. Default: the system's first.")] = None,
     bounds: Annotated[
         list[str] | None,
         Option(
-            metavar="NAME=N,...", help="Of nodes, clients, operations, crashes, timers, messages, duplicates, terms."
+            metavar="NAME=N,...",
+            help="Limits on nodes, clients, operations, crashes, timers, messages, duplicates, terms.",
         ),
     ] = None,
-    variant: Annotated[str, Option(help="Which way to build it.")] = "reference",
+    variant: Annotated[str, Option(help="Implementation to check.")] = "reference",
     mutant: Annotated[
-        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="What to break in it.")
+        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="Mutants (planted bugs) to apply.")
     ] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=named("claims"), help="Judge only this claim; may be repeated.")
+        list[str] | None, Option(autocompletion=named("claims"), help="Check only this claim; repeatable.")
     ] = None,
-    reduce: Annotated[bool, Option(help="Leave out schedules that others stand for.")] = True,
-    states: Annotated[int, Option(min=1, metavar="N", help="Give up after so many states.")] = 2_000_000,
-    timeout: Annotated[str | None, Option(metavar="S", help="Give up after this wall time, such as 90s.")] = None,
-    renew: Annotated[bool, Option("--renew", help="Compute the results anew that come with upheld.")] = False,
+    reduce: Annotated[bool, Option(help="Skip schedules that are equivalent to explored ones.")] = True,
+    states: Annotated[int, Option(min=1, metavar="N", help="Stop after N states.")] = 2_000_000,
+    timeout: Annotated[str | None, Option(metavar="S", help="Stop after this wall time, such as 90s.")] = None,
+    renew: Annotated[bool, Option("--renew", help="Recompute the stored results that ship with upheld.")] = False,
     store: StoreOption = STORE,
 ) -> Status:
-    """Run a system in every schedule of a small scope.
+    """Model-check a system's code in every schedule of a small scope.
 
-    Messages arrive in any order or never, timers fire at any moment, nodes crash. A failure comes with the shortest schedule
-    that shows it. The result is kept, and `upheld verify` shows it until the code changes.
+    Messages are reordered or lost, timers fire at any time, and nodes crash. A failure is reported with its shortest
+    schedule. The result is stored, and `upheld verify` shows it until the code changes.
     """
-    from ..claims.exhaustive.kept import keep
+    from ..claims.exhaustive.kept import save_search
     from ..claims.exhaustive.scoping import scoped
     from ..harness.campaigns.store import Store
     from ..harness.exhaustive.schedule import ScheduledPlan
@@ -61,67 +62,74 @@ def exhaust(
     options = SearchOptions(reduces=reduce, states_max=states, seconds_max=seconds(timeout, "--timeout"))
     if renew:
         if any((system, scope, bounds, mutant, claim, output.seed, variant != "reference")):
-            raise UsageError("--renew searches all of upheld's own scopes as they are; leave it out to choose one")
+            raise UsageError("--renew recomputes all built-in scopes unchanged; omit it to choose a system or scope")
         return _renew(output, options, Store(store))
     if system is None:
-        raise UsageError("name a system, or the file that has it; `upheld list systems` says what there is")
+        raise UsageError("name a system or its file; see `upheld list systems`")
     mutants = tuple(mutant.split("+")) if mutant else ()
     plan = ScheduledPlan(
         system=system, variant=variant, mutants=mutants, claims=tuple(claim or ()), seed=output.seed or 0, schedule=()
     )
-    found, kept = _search(
-        output, scoped(plan, registry_of([system]), scope, bounds_of(bounds or [])), options, Store(store)
-    )
-    if kept.verdicts and not mutants:
+    registry = registry_of([system])
+    problem = scoped(plan, registry, scope, bounds_of(bounds or []))
+    command = ["upheld", "exhaust", system, "--scope", problem.scope]
+    command += ["--variant", variant] if variant != "reference" else []
+    command += [word for each in bounds or () for word in ("--bounds", each)]
+    command += [word for each in claim or () for word in ("--claim", each)]
+    command += ["--seed", str(output.seed)] if output.seed else []
+    command += [] if reduce else ["--no-reduce"]
+    result, stored = _search(output, problem, registry, options, Store(store), command=shlex.join(command))
+    if stored.verdicts and not mutants:
         try:
-            keep(kept, Store(store))
+            save_search(stored, Store(store))
         except OSError as error:
-            output.complain(f"the result is not kept in {store}: {error.strerror}; name another --store")
-    return _told(output, [found])
+            output.complain(f"cannot save the result in {store}: {error.strerror}; pass another --store")
+    return _finish(output, [result])
 
 
-def _search(output: Output, asked: Scoped, options: SearchOptions, store: Store) -> tuple[Exhausted, KeptSearch]:
-    """Search one scope, and show what came of it."""
+def _search(
+    output: Output, problem: Scoped, registry: Registry, options: SearchOptions, store: Store, *, command: str = ""
+) -> tuple[Exhausted, StoredSearch]:
+    """Search one scope and show the result."""
     from ..claims.exhaustive import exhaust as searching
     from ..claims.exhaustive.kept import sources_of
     from ..reports.schedules import exhaust_answer
 
-    before = sources_of(asked.origin)
-    with output.progress(f"searching {asked.system.name}") as line:
+    before = sources_of(problem.system.name, registry)
+    with output.progress(f"searching {problem.system.name}") as line:
 
         def progress(states: int, steps: int) -> None:
-            line.told = f"searching {asked.system.name}: {states:,} states, schedules of {steps} steps"
+            line.told = f"searching {problem.system.name}: {states:,} states, depth {steps}"
 
-        found = searching.exhaust(asked, replace(options, progress=progress), store)
-    output.show(lambda: exhaust_answer(found))
-    return found, found.to_keep(before.and_since(asked.origin))
+        result = searching.exhaust(problem, replace(options, progress=progress), store)
+    output.show(lambda: exhaust_answer(result))
+    return result, result.to_stored(before.with_later_imports(problem.origin), command)
 
 
 def _renew(output: Output, options: SearchOptions, store: Store) -> Status:
-    """Search all our scopes; the file in the package is written only when all are upheld."""
-    from ..claims.exhaustive.kept import SHIPPED, write_kept
+    """Search all built-in scopes. The packaged file is written only if all are upheld."""
+    from ..claims.exhaustive.kept import SHIPPED, write_searches
     from ..claims.exhaustive.scoping import scoped
     from ..claims.exhaustive.shipped import SCOPES
     from ..harness.exhaustive.schedule import ScheduledPlan
     from ..reports.words import whole
 
-    registry, searches, kept = registry_of(()), [], []
+    registry, searches, stored = registry_of(()), [], []
     for system, scopes in SCOPES.items():
         for scope in scopes:
-            found, result = _search(
-                output, scoped(ScheduledPlan(system=system, schedule=()), registry, scope.name), options, store
-            )
-            searches.append(found)
-            kept.append(result)
-            if found.verdict != "upheld":
-                return _told(output, searches)
-    write_kept(SHIPPED, kept)
-    output.show(lambda: whole(f"kept in {SHIPPED}"))
-    return _told(output, searches)
+            problem = scoped(ScheduledPlan(system=system, schedule=()), registry, scope.name)
+            result, to_store = _search(output, problem, registry, options, store)
+            searches.append(result)
+            stored.append(to_store)
+            if result.verdict != "upheld":
+                return _finish(output, searches)
+    write_searches(SHIPPED, stored)
+    output.show(lambda: whole(f"stored in {SHIPPED}"))
+    return _finish(output, searches)
 
 
-def _told(output: Output, searches: list[Exhausted]) -> Status:
-    """Print the JSON, and answer the status; all searches but the last are upheld."""
+def _finish(output: Output, searches: list[Exhausted]) -> Status:
+    """Print the JSON and return the exit status. All searches but the last are upheld."""
     from ..harness.exhaustive.search import INTERRUPTED
 
     last = searches[-1]

@@ -1,4 +1,4 @@
-"""Progress on standard error, for whatever takes longer than people like to wait without a word."""
+"""A progress line on standard error for slow commands."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from types import TracebackType
 from typing import Final, Self
 
 PATIENCE_S: Final = 2.0
-"""What is done sooner is never mentioned."""
+"""Delay before the first progress line; faster commands print none."""
 
 PERIOD_S: Final = {True: 0.5, False: 15.0}
-"""How often a terminal, and a log, is told."""
+"""Interval between updates, by whether standard error is a terminal."""
 
 
 class ProgressLine:
-    """Says how far something is, once it has taken two seconds: one line that changes, or lines in a log.
+    """Shows progress after two seconds: one updating line on a terminal, or periodic lines in a log.
 
-    A thread speaks, so that a search in native code need not. Assign to `told` what there is to say.
+    Assign the message to `text`. A background thread prints it, so a search in native code does not have to.
     """
 
     def __init__(self, told: str, *, silent: bool = False) -> None:
@@ -44,7 +44,7 @@ class ProgressLine:
         self.clear()
 
     def clear(self) -> None:
-        """Take the line off the terminal, so that something else can be printed there."""
+        """Erase the line from the terminal, so that other output can take its place."""
         if self._spoken and sys.stderr.isatty():
             sys.stderr.write("\r\x1b[K")
             sys.stderr.flush()

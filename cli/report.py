@@ -1,4 +1,4 @@
-"""`upheld report`: runs and histories as one HTML file, with pictures to step through."""
+"""`upheld report`: writes runs and histories to one interactive HTML file."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from .status import Status
 def report(
     out: Output,
     subjects: Annotated[
-        list[str], Argument(metavar="RUN-or-HISTORY", help="Files, runs' folders or names, or latest.")
+        list[str], Argument(metavar="RUN-or-HISTORY", help="History files, run folders, run names, or `latest`.")
     ],
     *,
     output: Annotated[
         Path | None,
         Option(
-            "--output", "-o", metavar="FILE", help="By default report.html: in the folder of a run, else in this one."
+            "--output", "-o", metavar="FILE", help="Default: report.html in the run's folder, or in the current one."
         ),
     ] = None,
     model: ModelOption = None,
@@ -36,9 +36,9 @@ def report(
     reading: Reading,
     store: StoreOption = STORE,
 ) -> Status:
-    """Write what was found as a page for a browser, to step through.
+    """Write an interactive HTML report on runs or histories.
 
-    It is one file and needs no network: the verdicts, the stories, and a picture of every step.
+    The report is one self-contained file with the verdicts, the explanations and a diagram to step through.
     """
     from ..checkers.assessment import Question
     from ..claims.registry import open_registry
@@ -53,24 +53,24 @@ def report(
         consistency=consistency,
     )
     with out.progress("writing the report") as line, blamed(question.model):
-        exhibits = []
+        inputs = []
         for subject in subjects:
-            line.told = f"looking at {subject}"
-            exhibits.append(find(subject, store, reading, question))
-        folder = Path(exhibits[0].path).parent if len(exhibits) == 1 and exhibits[0].plan else Path()
+            line.told = f"reading {subject}"
+            inputs.append(find(subject, store, reading, question))
+        folder = Path(inputs[0].path).parent if len(inputs) == 1 and inputs[0].plan else Path()
         path = output or folder / "report.html"
-        is_run = any(exhibit.plan for exhibit in exhibits)
-        save(path, report_on(exhibits, open_registry().claims if is_run else {}))
+        is_run = any(item.plan for item in inputs)
+        save(path, report_on(inputs, open_registry().claims if is_run else {}))
     out.show(lambda: whole(as_typed(path)))
-    out.emit_json({"report": str(path.absolute()), "histories": [exhibit.path for exhibit in exhibits]})
+    out.emit_json({"report": str(path.absolute()), "histories": [item.path for item in inputs]})
     return Status.UPHELD
 
 
 def save(path: Path, page: bytes) -> None:
-    """Write a page, all of it or nothing.
+    """Write a page atomically.
 
     Raises:
-        UsageError: it cannot be written there.
+        UsageError: The file cannot be written.
     """
     from ..histories.errors import UsageError
     from ..histories.sinks import write_pieces

@@ -1,4 +1,4 @@
-"""`upheld run`: runs one system until something fails, or through all seeds, and shows failures made minimal."""
+"""`upheld run`: simulates one system until a claim fails, or on all seeds, and shrinks the failures."""
 
 from __future__ import annotations
 
@@ -17,61 +17,62 @@ def run(
     output: Output,
     system: Annotated[
         str,
-        Argument(autocompletion=named("systems"), help="What to run; `upheld list systems` says what there is."),
+        Argument(autocompletion=named("systems"), help="System name or file; see `upheld list systems`."),
     ],
     *,
-    variant: Annotated[str, Option(help="Which way to build it.")] = "reference",
+    variant: Annotated[str, Option(help="Implementation to run.")] = "reference",
     mutant: Annotated[
-        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="What to break in it.")
+        str | None, Option(metavar="A+B", autocompletion=named("mutants"), help="Mutants (planted bugs) to apply.")
     ] = None,
-    workload: Annotated[str | None, Option(help="The only workload; by default those of its claims.")] = None,
+    workload: Annotated[str | None, Option(help="Workload to use. Default: that of each claim.")] = None,
     faults: Annotated[
         str | None,
-        Option(autocompletion=named("profiles", "faults"), help="A profile, or kinds of fault joined by commas."),
+        Option(autocompletion=named("profiles", "faults"), help="Fault profile, or comma-separated fault kinds."),
     ] = None,
-    nodes: Annotated[int | None, Option(min=1, help="How many nodes; drawn by default.")] = None,
+    nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=named("claims"), help="Judge only this claim; may be repeated.")
+        list[str] | None, Option(autocompletion=named("claims"), help="Check only this claim; repeatable.")
     ] = None,
-    runs: Annotated[int, Option(min=1, help="Runs at most.")] = 1000,
-    keep_going: Annotated[bool, Option("--keep-going", "-k", help="Judge every seed, whatever fails.")] = False,
+    runs: Annotated[int, Option(min=1, help="Maximum number of runs.")] = 1000,
+    keep_going: Annotated[bool, Option("--keep-going", "-k", help="Run all seeds, even after a failure.")] = False,
     results: Annotated[
         Path | None,
-        Option(metavar="FILE", help="With --keep-going: what came of each seed; gone on with if it is there."),
+        Option(metavar="FILE", help="With --keep-going: record each seed's result; resume if FILE exists."),
     ] = None,
-    shrink: Annotated[bool, Option(help="With --keep-going: make the first of each failure minimal.")] = True,
+    shrink: Annotated[bool, Option(help="With --keep-going: shrink the first failure of each kind.")] = True,
     require_share: Annotated[
         float,
-        Option(
-            min=0.0, max=1.0, metavar="0.8", help="With --keep-going: the share of runs that have to prove something."
-        ),
+        Option(min=0.0, max=1.0, metavar="0.8", help="With --keep-going: minimum share of non-vacuous runs."),
     ] = 0.0,
-    beyond_budget: Annotated[bool, Option(help="Leave the fault budget that it declares.")] = False,
+    beyond_budget: Annotated[bool, Option(help="Also inject faults outside the system's fault budget.")] = False,
     guide: Annotated[
-        str | None, Option(metavar="spec", help="Vary plans that reach new states of the specification.")
+        str | None,
+        Option(metavar="spec", help="Coverage-guided search: mutate plans that reach new specification states."),
     ] = None,
     options: CampaignOptions,
 ) -> Status:
-    """Run one system until it fails, and show the failure made small.
+    """Simulate one system until a claim fails, then shrink the failure.
 
-    The story of the failure ends with the line that replays it.
+    The output ends with a command that replays the failure.
 
-    With --keep-going all runs are made. With --results, too, an interrupted campaign goes on where it stopped when the same
-    command is given again, and the file is the same in the end, byte for byte.
+    With --keep-going, all seeds are run. If you add --results, repeating the command resumes an interrupted campaign,
+    and
+    the finished file is byte-identical to that of an uninterrupted one.
     """
     from ..claims import verification
+    from ..claims.power import with_kills_provenance
     from ..histories.errors import UsageError
     from ..reports.answers import run_answer
     from ..reports.reached import states_told
     from ..reports.tables import claims_table, groups_table
 
     if not keep_going and (results or require_share or not shrink):
-        raise UsageError("--results, --no-shrink and --require-share are for a campaign that goes on; add --keep-going")
+        raise UsageError("--results, --no-shrink and --require-share require --keep-going")
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
     claims = registry.select(claim) if claim else ()
     with output.progress(f"running {system}") as line:
-        told = options.told(
+        settings = options.to_options(
             output,
             line,
             variant=variant,
@@ -89,12 +90,12 @@ def run(
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
         try:
-            found, status = verification.run_system(system, registry, told, claims), None
+            found, status = verification.run_system(system, registry, settings, claims), None
         except verification.Interrupted as stopped:
             found, status = stopped.results, Status.INTERRUPTED
     output.show(lambda: run_answer(found))
     if options.details:
-        output.show(lambda: claims_table(found.claims, mutants))
+        output.show(lambda: claims_table(with_kills_provenance(found.claims, registry), mutants))
         output.show(lambda: groups_table(found.groups))
         if states := found.states:
             output.show(lambda: states_told(states))

@@ -1,4 +1,4 @@
-"""`upheld verify`: puts claims to the test, and prints the table."""
+"""`upheld verify`: tests claims and reports the verdicts."""
 
 from __future__ import annotations
 
@@ -25,20 +25,23 @@ def verify(
         Argument(
             autocompletion=named("systems", "claims"),
             metavar="[CLAIM | SYSTEM | CHAPTER | MODULE]...",
-            help="What to verify; the whole guide by default.",
+            help="What to verify. Default: all claims.",
         ),
     ] = None,
     *,
-    variant: Annotated[str, Option(help=f"Whom to test: {', '.join(VARIANTS)}, or all.")] = "all",
-    runs: Annotated[int | None, Option(min=1, help="Judged runs per claim; fixed numbers by default.")] = None,
+    variant: Annotated[str, Option(help=f"Variant to test: {', '.join(VARIANTS)}, or all.")] = "all",
+    runs: Annotated[int | None, Option(min=1, help="Conclusive runs per claim. Default: set by each system.")] = None,
     options: CampaignOptions,
 ) -> Status:
-    """Put claims to the test, and print what came of it.
+    """Test claims in the simulator and report the verdicts.
 
-    The exit status concerns reference systems only: a refuted claim about the guide's code is a finding, not a failure.
+    The built-in claims come from the guide, an introductory text on distributed systems. They are tested on a reference
+    implementation and on a port of the guide's Go code (as-written). Only the references affect the exit status: a
+    violation in the guide's code is a finding, not an error.
     """
     from ..claims import verification
-    from ..claims.exhaustive.kept import with_kept
+    from ..claims.exhaustive.kept import with_stored_searches
+    from ..claims.power import with_kills_provenance
     from ..harness.campaigns.store import Store
     from ..reports.answers import verify_answer
     from ..reports.overview import overview
@@ -49,11 +52,11 @@ def verify(
     with output.progress("verifying") as line:
         variants = VARIANTS if variant == "all" else (variant,)
         try:
-            told = options.told(output, line, runs=runs)
-            results, status = verification.verify(registry.select(names or ()), registry, told, variants), None
+            settings = options.to_options(output, line, runs=runs)
+            results, status = verification.verify(registry.select(names or ()), registry, settings, variants), None
         except verification.Interrupted as stopped:
             results, status = stopped.results, Status.INTERRUPTED
-    results = with_kept(results, registry, Store(options.store))
+    results = with_kills_provenance(with_stored_searches(results, registry, Store(options.store)), registry)
     output.show(lambda: verify_answer(results))
     if options.details:
         output.show(lambda: overview(results))
@@ -64,7 +67,7 @@ def verify(
 
 
 def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | None:
-    """Write the report, and answer where; a verdict stands whether or not it can be written."""
+    """Write the HTML report and return its path, or None on failure. A failure does not affect the verdicts."""
     from ..histories.errors import UpheldError
     from ..reports.exhibit import exhibits_of
     from ..reports.page.write import report_on_claims
@@ -74,11 +77,11 @@ def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | N
     try:
         save(path, report_on_claims(results, exhibits_of(results)))
     except UpheldError as error:
-        output.complain(f"there is no report: {error}")
+        output.complain(f"cannot write the report: {error}")
         return None
     return path
 
 
 def reference_status(results: list[ClaimResult]) -> Status:
-    """The gravest verdict of what references must have."""
+    """Return the most severe status among the required claims about references."""
     return gravest(status_of(row.verdict) for row in results if row.variant == "reference" and row.required)

@@ -1,1 +1,1 @@
-"""How verdicts and histories are shown: pure functions from results to text that a terminal can colour."""
+"""Rendering of verdicts and histories for the terminal and as HTML. All functions are pure."""

@@ -1,4 +1,4 @@
-"""What `upheld run` and `upheld verify` say first: the answer, the most telling failure, and what to type next."""
+"""The default output of `upheld run`, `verify` and `replay`: the verdict, the main failures and the next command."""
 
 from __future__ import annotations
 
@@ -11,70 +11,91 @@ from rich.console import Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from ..checkers.verdict import Refuted
+from ..checkers.verdict import Refuted, worst
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..claims.verification import Replayed
 from ..harness.modules import as_typed
-from .exhaustive import searched_claims
-from .findings import by_reason, by_telling, doubts, failures, other_code, telling, words_of_claim, words_of_finding
+from ..harness.system import AS_STATED
+from .exhaustive import stored_searches
+from .findings import (
+    GUIDE_NOTE,
+    Finding,
+    by_reason,
+    failure_rank,
+    failures,
+    is_of_the_guide,
+    leading_findings,
+    other_code,
+    reproduce_command,
+    short_counterexample,
+    undecided_references,
+)
+from .partitions import CAPTION, partition_rows
 from .timeline import DrawnHistory
-from .words import SIGNS, STYLES, Headed, counted, indented, plain, subject, tally, to_type, verdict_word
+from .words import (
+    SIGNS,
+    STYLES,
+    WORD_WIDTH,
+    Headed,
+    counted,
+    indented,
+    plain,
+    subject,
+    tally,
+    to_type,
+    verdict_word,
+)
 
 STORY_LINES: Final = 10
-"""So much of a story is told; all of it stands in the run that was kept."""
+"""Maximum number of lines shown of an explanation. The saved run has all of them."""
 
 REASONS_MAX: Final = 4
 REFERENCES_NAMED: Final = 3
-"""So many reasons are told why nobody knows what references do, each with so many claims."""
+"""Maximum number of reasons shown for undecided claims about references, and of claims named per reason."""
 
 NAMED_MAX: Final = 12
-"""So many more failures, or claims that nobody can decide, are named."""
+"""Maximum number of further refuted or undecided claims that are named."""
 
-MORE: Final = Text("see more: `upheld show latest` draws it; --details tells of every claim", style="dim")
+MORE: Final = Text("next: `upheld show latest` draws the run; --details lists every claim", style="dim")
 
 
-def run_answer(found: SystemResult) -> RenderableType:
-    """What came of running one system."""
-    refuted = sorted((row for row in found.claims if row.verdict == "refuted"), key=by_telling)
-    undecided = [row for row in found.claims if row.verdict == "undecided"]
+def run_answer(result: SystemResult) -> RenderableType:
+    """Render the result of `upheld run`."""
+    refuted = sorted((row for row in result.claims if row.verdict == "refuted"), key=failure_rank)
+    undecided = [row for row in result.claims if row.verdict == "undecided"]
     if refuted:
         first, *others = refuted
-        claimed = indented([f"Claimed: {first.statement}"])
-        return Group(_head(first, found), claimed, *_story(first), *_ways(first), *_more(others), MORE)
-    runs = f"{counted(sum(group.runs for group in found.groups), 'run')}"
+        claimed = indented([f"Claim: {first.statement}"])
+        return Group(_head(first, result), claimed, *_story(first), *_ways(first), *_more(others), MORE)
+    runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:
-        told = f"{len(undecided)} of {counted(len(found.claims), 'claim')} about {_subject(found)} after {runs}"
-        return Group(Text.assemble(verdict_word("undecided"), "  ", told), *_reasons(undecided))
-    told = f"{counted(len(found.claims), 'claim')} about {_subject(found)}, in {runs}"
-    return Text.assemble(verdict_word("upheld"), "  ", told)
+        text = f"{len(undecided)} of {counted(len(result.claims), 'claim')} about {_subject(result)} after {runs}"
+        return Group(Text.assemble(verdict_word("undecided"), "  ", text), *_reasons(undecided))
+    text = f"{counted(len(result.claims), 'claim')} about {_subject(result)}, in {runs}"
+    return Text.assemble(verdict_word("upheld"), "  ", text)
 
 
 def verify_answer(results: Sequence[ClaimResult]) -> RenderableType:
-    """What came of putting many claims to the test: references first, since the exit status speaks of them."""
-    references = [row for row in results if row.variant == "reference"]
-    parts: list[RenderableType] = [
-        _summary(references, results),
+    """Render the result of `upheld verify`. References come first, because they determine the exit status."""
+    return Group(
+        *_summary(results),
         *_failed(failures(results)),
-        *_doubtful(doubts(results)),
-        *searched_claims(results),
-        Text(),
-        _chapters(results),
-    ]
-    if others := telling(results):
-        parts += [Text(), Text(f"Most telling about {other_code(results)}:", style="bold")]
-        parts += [part for row in others for part in _finding(row)]
-    return Group(*parts)
+        *_doubtful(undecided_references(results)),
+        *_findings(results),
+        *_partition_table(results),
+        *stored_searches(results),
+    )
 
 
 def replay_answer(replayed: Replayed) -> RenderableType:
-    """Whether a failure still occurs, as a story and a picture; or since when the system answers otherwise."""
+    """Render a replay: the explanation and timeline if the failure recurs, or else where the run diverges."""
     plan, history = replayed.run.plan, replayed.run.evidence.history
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
     parts: list[RenderableType] = []
     for row in sorted(replayed.results, key=lambda row: row.verdict != "refuted"):
         parts.append(Headed(_named_verdict(row), about))
         if row.verdict == "refuted":
-            parts += [indented([f"Claimed: {row.statement}"]), *_story(row)]
+            parts += [indented([f"Claim: {row.statement}"]), *_story(row)]
         elif row.id in plan.expect.anomaly:
             parts.append(indented([f"This failure no longer occurs{_since(replayed)}."]))
         if row.verdict == "undecided" and row.reason:
@@ -89,21 +110,20 @@ def replay_answer(replayed: Replayed) -> RenderableType:
 
 def _since(replayed: Replayed) -> str:
     at = replayed.differs_at
-    return "" if at is None else f": the system answers otherwise since event {at}"
+    return "" if at is None else f": the history differs from event {at} on"
 
 
 def short_replay(run: Path) -> str:
-    """The command that replays a run, as short as it can be typed here: one of the store by its name."""
+    """Return the shortest command that replays a run. A run in the default store is named without its path."""
     in_store = run.absolute().parents[1] == Path.cwd() / "runs"
     return shlex.join(["upheld", "replay", f"{run.parent.name}/{run.name}" if in_store else as_typed(run)])
 
 
-def _replayed(told: ClaimResult | FailureResult) -> str:
-    """The command that replays a failure; "" where there is none."""
-    return short_replay(Path(told.plan).parent) if told.replay and told.plan else ""
+def _replayed(result: ClaimResult | FailureResult) -> str:
+    return short_replay(Path(result.plan).parent) if result.replay and result.plan else ""
 
 
-# --- the parts of an answer
+# --- parts of the output
 
 
 def _subject(found: SystemResult) -> str:
@@ -116,7 +136,7 @@ def _named_verdict(row: ClaimResult) -> Text:
 
 
 def _head(row: ClaimResult, found: SystemResult) -> Headed:
-    """`✗ refuted    raft.durable  about raft-kv with log-not-persisted, in run 3 of 8`."""
+    """Return a line such as `✗ refuted    raft.durable  about raft-kv with log-not-persisted, in run 3 of 8`."""
     runs = row.evidence.get("seeds", 0)
     times = sum(failure.runs for failure in row.failures)
     where = f"in {times:,} of {counted(runs, 'run')}" if times > 1 else ""
@@ -126,10 +146,10 @@ def _head(row: ClaimResult, found: SystemResult) -> Headed:
 
 
 def story_lines(story: Sequence[str]) -> list[str]:
-    """As much of a story as is told."""
+    """Return the lines of an explanation, shortened to `STORY_LINES`."""
     lines = [line for piece in story for line in piece.split("\n")]
     if len(lines) > STORY_LINES:
-        lines = [*lines[: STORY_LINES - 2], f"  ... and {len(lines) - STORY_LINES + 1} lines more", lines[-1]]
+        lines = [*lines[: STORY_LINES - 2], f"  ... and {len(lines) - STORY_LINES + 1} more lines", lines[-1]]
     return lines
 
 
@@ -139,21 +159,20 @@ def _story(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
     if replay := _replayed(row):
         sizes = ((row.plan_operations, "operation"), (row.plan_faults, "fault"))
         size = ", ".join(counted(number, word) for number, word in sizes if number)
-        yield Text(f"replay it ({size}):" if size else "replay it:")
+        yield Text(f"replay ({size}):" if size else "replay:")
         yield to_type(replay)
 
 
 def _ways(row: ClaimResult) -> Iterator[RenderableType]:
-    """In how many ways a claim failed, and how often, where a campaign went on."""
+    """Yield each kind of failure with its count, if `--keep-going` found more than one failing run."""
     if sum(failure.runs for failure in row.failures) > 1:
         for failure in row.failures:
-            seed = "" if failure.seed is None else f", first by seed {failure.seed}"
+            seed = "" if failure.seed is None else f", first with seed {failure.seed}"
             again = "" if failure.replay in {None, row.replay} else f": {_replayed(failure)}"
             yield Text(f"{failure.anomaly}: {counted(failure.runs, 'run')}{seed}{again}")
 
 
 def _more(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    """The other claims that failed, by their names."""
     if rows:
         yield Text(f"{counted(len(rows), 'more claim')} refuted: {some_names(map(_with_times, rows))}")
 
@@ -164,68 +183,75 @@ def _with_times(row: ClaimResult) -> str:
 
 
 def some_names(names: Iterable[str], most: int = NAMED_MAX) -> str:
-    """The first of them, and how many more there are."""
+    """Join the first `most` distinct names, and count the rest."""
     every = list(dict.fromkeys(names))
     left = len(every) - most
     return ", ".join(every[:most]) + (f", and {left} more" if left > 0 else "")
 
 
 def _reasons(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    """Why nobody knows, each reason once."""
     for reason, some in list(by_reason(rows).items())[:NAMED_MAX]:
         yield indented([f"{some_names(row.id for row in some)}: {reason}"])
 
 
-def _summary(references: Sequence[ClaimResult], results: Sequence[ClaimResult]) -> Text:
-    """`162 claims hold of the references. Of the guide's code 31 are upheld, 64 refuted, 4 undecided`."""
-    told = Text()
+def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
+    """Yield a line of verdict counts for the references, for the other code, and for the literal readings."""
+    references = [row.verdict for row in results if row.variant == "reference"]
     if references:
-        word = next(
-            (word for word in ("refuted", "undecided") if any(row.verdict == word for row in references)), "upheld"
-        )
-        told.append_text(verdict_word(word)).append(f"  references: {tally(row.verdict for row in references)}")
-    others = [row.verdict for row in results if row.variant != "reference"]
-    if others:
-        told.append("; " if told else "").append(f"{other_code(results)}: {tally(others)}")
-    return told
+        yield verdict_word(worst(references)).append(f"  references: {tally(references)}", "default")
+    indent = " " * (WORD_WIDTH + 2) if references else ""
+    for title, verdicts in (
+        (other_code(results), [row.verdict for row in results if row.variant not in {"reference", AS_STATED}]),
+        ("literal readings (as-stated)", [row.verdict for row in results if row.variant == AS_STATED]),
+    ):
+        if verdicts:
+            yield Text(f"{indent}{title}: {tally(verdicts)}")
+    if not results:
+        yield Text("no claim was tested; see `upheld list claims` for the variants that each applies to")
 
 
 def _failed(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    """What a reference must do and does not."""
     for row in rows:
         yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id}: {row.statement}")
         yield from _story(row) if row.story else [indented([row.reason])]
 
 
 def _doubtful(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
-    """What nobody knows about references, and why."""
     for reason, rows in reasons[:REASONS_MAX]:
         sign = (SIGNS["undecided"], STYLES["undecided"])
         yield Text.assemble(sign, f" {some_names((row.id for row in rows), REFERENCES_NAMED)}: {plain(reason)}")
     if left := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
-        yield Text(f"  {counted(left, 'more claim')} undecided for other reasons; --details names them", style="dim")
+        yield Text(f"  {counted(left, 'more claim')} undecided for other reasons; --details lists them", style="dim")
 
 
-def _chapters(results: Sequence[ClaimResult]) -> Table:
-    """How many claims of each chapter have which verdict."""
-    parts = [
-        [row for row in results if row.variant == "reference"],
-        [row for row in results if row.variant != "reference"],
-    ]
-    table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="bold")
-    for heading, some in (("", results), ("references", parts[0]), (other_code(results), parts[1])):
-        if some:
-            table.add_column(heading, no_wrap=True)
-    for chapter in dict.fromkeys(row.chapter for row in results):
-        cells = [tally(row.verdict for row in some if row.chapter == chapter) for some in parts if some]
-        table.add_row(chapter, *("" if cell == tally(()) else cell for cell in cells))
-    return table
+def _findings(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+    findings = leading_findings(results)
+    if is_of_the_guide(results) and any(each.row and each.row.variant == "as-written" for each in findings):
+        yield Text(GUIDE_NOTE, style="dim")
+    if findings:
+        yield Text()
+    for finding in findings:
+        yield from _finding(finding)
 
 
-def _finding(row: ClaimResult) -> Iterator[RenderableType]:
-    """What was claimed, and what was found."""
-    yield Text.assemble(
-        (SIGNS["refuted"], STYLES["refuted"]), f" {plain(words_of_claim(row))} Found: {plain(words_of_finding(row))}"
-    )
-    if replay := _replayed(row):
-        yield to_type(replay)
+def _finding(finding: Finding) -> Iterator[RenderableType]:
+    yield Text.assemble((SIGNS[finding.verdict], STYLES[finding.verdict]), " ", (plain(finding.headline), "bold"))
+    if row := finding.row:
+        yield indented([f"Claim: {row.statement}"], "dim")
+        yield indented(short_counterexample(row))
+        if command := _replayed(row) or reproduce_command(row):
+            yield to_type(command)
+
+
+def _partition_table(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+    rows = partition_rows(results)
+    if not rows:
+        return
+    table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="")
+    table.add_column("consistency", no_wrap=True)
+    table.add_column("availability", no_wrap=True)
+    table.add_column("systems")
+    for row in rows:
+        systems = (f"{variant}: {', '.join(names)}" for variant, names in row.systems.items())
+        table.add_row(row.consistency, row.availability, Text("\n".join(map(plain, systems))))
+    yield from (Text(), Text(f"{CAPTION}:", style="bold"), table)

@@ -1,4 +1,4 @@
-"""The columns of a timeline: who stands in which, how wide they are, and which of them have room side by side."""
+"""The columns of a timeline: assignment of processes to columns, column widths, and the choice of those that fit."""
 
 from __future__ import annotations
 
@@ -10,32 +10,32 @@ from ..histories.values import to_json
 from .words import plain, shortened
 
 RETRIES: Final = "retries"
-"""The process whose events say that a client has sent a request again; each belongs to the process in its value."""
+"""The pseudo-process that records retries. The value of each event is the process that retried."""
 
 TEXT_MAX: Final = 36
-"""The width of an event's own text; longer values are cut off here, and whole in the file."""
+"""Maximum width of an event's text; longer values are truncated."""
 
 WIDTHS: Final = (TEXT_MAX + 2, 28, 20, 15)
-"""How wide a column may be, with the line of its operation: the first that lets all columns stand side by side."""
+"""Candidate column widths, including the operation's line. The first with which all columns fit is used."""
 
 BETWEEN: Final = 2
-"""The space between two columns."""
+"""The gap between two columns."""
 
-NO_ANSWER: Final = "┊ no answer"
-"""The end of an operation that has none: nobody knows whether it took effect, and it may yet."""
+NO_ANSWER: Final = "┊ pending"
+"""The label at the end of an operation that never completed."""
 
 Owners: TypeAlias = dict[int, Operation]
-"""The operations that events belong to, by the indices of the events."""
+"""The operation of each event, by event index."""
 
 
 class Column:
-    """A place for processes, one after the other.
+    """A column of a timeline, which successive processes may share.
 
     Attributes:
-        processes: who stands here, in order.
-        wanted: the width of the widest text.
-        width: what it gets.
-        is_marked: whether an operation of the anomaly stands here.
+        processes: Its processes, in order.
+        wanted: The width of its widest text.
+        width: The width that it was given.
+        is_marked: Whether it contains an operation of the anomaly.
     """
 
     def __init__(self) -> None:
@@ -45,42 +45,42 @@ class Column:
 
     @property
     def name(self) -> str:
-        """Who stands here."""
+        """The heading of the column."""
         return shortened(plain(", ".join(map(str, self.processes))), TEXT_MAX)
 
     def text(self, event: Event, operation: Operation) -> str:
-        """What an event says here; where several processes stand, an invocation says whose it is."""
+        """Return the text of an event. In a shared column, an invocation also names its process."""
         if event.process == RETRIES:
-            told = "again" if event.node is None else f"again, to {event.node}"
+            text = "retry" if event.node is None else f"retry to {event.node}"
         elif event.kind is Kind.INVOKE:
             who = f"{operation.process}: " if len(self.processes) > 1 else ""
             parts = ", ".join(to_json(part) for part in (operation.key, operation.argument) if part is not None)
-            told = f"{who}{event.action}({parts})"
+            text = f"{who}{event.action}({parts})"
         elif event.kind is not Kind.OK:
-            told = str(event.kind) + ("" if event.error is None else f" {to_json(event.error)}")
+            text = str(event.kind) + ("" if event.error is None else f" {to_json(event.error)}")
         elif isinstance(event.value, Missing) or (operation.argument is not None and repeats(operation)):
-            told = "ok"
+            text = "ok"
         else:
-            told = f"ok {to_json(event.value)}"
+            text = f"ok {to_json(event.value)}"
         if event.kind in {Kind.OK, Kind.FAIL} and event.node is not None:
-            told += f" from {event.node}"
-        return shortened(plain(told), TEXT_MAX)
+            text += f" from {event.node}"
+        return shortened(plain(text), TEXT_MAX)
 
 
 def columns_of(shown: Sequence[Event], owners: Owners, marked: Collection[int]) -> dict[Process, Column]:
-    """The column of each process that is seen, and how wide it would be."""
+    """Return the column of each visible process, with its preferred width."""
     places = _places(shown, owners)
     for event in shown:
         owner = owners[event.index]
         column = places[owner.process]
-        told = [column.name, f"  {column.text(event, owner)}", NO_ANSWER if owner.completion is None else ""]
-        column.wanted = max(column.wanted, *map(len, told))
+        texts = [column.name, f"  {column.text(event, owner)}", NO_ANSWER if owner.completion is None else ""]
+        column.wanted = max(column.wanted, *map(len, texts))
         column.is_marked |= owner.invocation in marked
     return places
 
 
 def _places(shown: Sequence[Event], owners: Owners) -> dict[Process, Column]:
-    """The column of each process: one that an `info` has freed, its session's rather than others', or new."""
+    """Assign each process a column that an `info` has freed, preferably that of its session, or else a new one."""
     columns: list[Column] = []
     free: list[Column] = []
     places: dict[Process, Column] = {}
@@ -99,25 +99,25 @@ def _places(shown: Sequence[Event], owners: Owners) -> dict[Process, Column]:
     return places
 
 
-def fitted(columns: Sequence[Column], room: int) -> list[Column]:
-    """The columns that stand side by side in this room, each with its width.
+def fitted(columns: Sequence[Column], available: int) -> list[Column]:
+    """Return the columns that fit in the available width, and set their widths.
 
-    All of them, narrower where they must be; where even that is too much, those of the anomaly first, then from the left.
+    Columns are narrowed first. If they still do not fit, those of the anomaly are chosen first, then those on the left.
     """
     for width in WIDTHS:
         for column in columns:
             column.width = min(column.wanted, width)
-        if _total(columns) <= room:
+        if _total(columns) <= available:
             return list(columns)
     chosen: list[Column] = []
     for column in sorted(columns, key=lambda column: not column.is_marked):
-        if _total([*chosen, column]) > room:
+        if _total([*chosen, column]) > available:
             break
         chosen.append(column)
     if chosen:
-        return fitted([column for column in columns if column in chosen], room)
+        return fitted([column for column in columns if column in chosen], available)
     only = min(columns, key=lambda column: not column.is_marked)
-    only.width = room
+    only.width = available
     return [only]
 
 

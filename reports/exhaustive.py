@@ -1,4 +1,4 @@
-"""What `upheld verify` says of claims that a search of all schedules has decided before."""
+"""Labels for results that were read from a file, not computed in this run: model checking and mutation testing."""
 
 from __future__ import annotations
 
@@ -8,42 +8,58 @@ from typing import Any
 from rich.console import RenderableType
 from rich.text import Text
 
-from ..checkers.verdict import worst
 from ..claims.results import ClaimResult
-from .words import SIGNS, STYLES, counted, plain, subject, to_type
+from .words import SIGNS, STYLES, counted, indented, plain, subject, to_type
 
 
 def assigned(values: Mapping[str, Any]) -> str:
-    """`nodes=3, crashes=1`."""
+    """Format values as `nodes=3, crashes=1`."""
     return ", ".join(f"{name}={value}" for name, value in values.items())
 
 
-def both_verdicts(row: ClaimResult) -> str:
-    """`Upheld (sampled), Upheld (all 2,855 states)`; "" where no search is kept."""
-    kept = row.evidence.get("exhaustive")
-    if kept is None:
-        return ""
-    searched = (
-        f"Upheld (all {counted(kept['states'], 'state')})" if kept["verdict"] == "upheld" else "Refuted (one schedule)"
-    )
-    return f"{row.verdict.capitalize()} (sampled), {searched}"
+def _search_outcome(search: Mapping[str, Any]) -> str:
+    is_upheld = search["verdict"] == "upheld"
+    return f"upheld in all {counted(search['states'], 'state')}" if is_upheld else "refuted by a schedule"
 
 
-def with_bounds(row: ClaimResult) -> list[str]:
-    """The same with the bounds of the search, as a line or none."""
-    return [f"{told} within {assigned(row.evidence['exhaustive']['bounds'])}"] if (told := both_verdicts(row)) else []
+def stored_search_lines(row: ClaimResult) -> list[str]:
+    """Return one line on the stored search of a claim, with its bounds and command, or no line if there is none."""
+    search = row.evidence.get("exhaustive")
+    if search is None:
+        return []
+    result = f"{_search_outcome(search)} within {assigned(search['bounds'])}"
+    return [f"stored result: {result}; recompute: {search['command']}"]
 
 
-def searched_claims(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    """A line for all claims of which the same is known."""
+def stored_searches(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+    """Yield the section of `upheld verify` on stored searches, with one entry per search."""
     groups: dict[tuple[str, str], list[ClaimResult]] = {}
     for row in results:
-        if told := both_verdicts(row):
-            groups.setdefault((told, subject(row.system, row.variant, ())), []).append(row)
-    for (told, about), rows in groups.items():
-        kept = rows[0].evidence["exhaustive"]
-        word = worst((rows[0].verdict, kept["verdict"]))
+        if search := row.evidence.get("exhaustive"):
+            groups.setdefault((search["command"], search["verdict"]), []).append(row)
+    if groups:
+        yield from (Text(), Text("Stored model checking results (not recomputed in this run):", style="bold"))
+    for (command, word), rows in groups.items():
+        search, about = rows[0].evidence["exhaustive"], subject(rows[0].system, rows[0].variant, ())
         claims = rows[0].id if len(rows) == 1 else counted(len(rows), "claim")
-        yield Text.assemble((SIGNS[word], STYLES[word]), plain(f" {claims} of {about}: {told}"))
-        if kept["replay"]:
-            yield to_type(kept["replay"])
+        yield Text.assemble((SIGNS[word], STYLES[word]), plain(f" {about}: {claims} {_search_outcome(search)}"))
+        yield indented([assigned(search["bounds"])], "dim")
+        yield from map(to_type, filter(None, (command, search["replay"])))
+
+
+def kills_label(row: ClaimResult) -> str:
+    """Return `stored`, or `stored, stale` if the code has changed since the mutation tests ran."""
+    return "stored, stale" if row.evidence.get("stored_kills", {}).get("is_stale") else "stored"
+
+
+def kills_note(provenance: Mapping[str, Any]) -> str:
+    """Return the seed limits of a system's stored mutation testing results, and the command that recomputes them."""
+    stale = ", stale because the code has changed" if provenance["is_stale"] else ""
+    seeds = f"up to {provenance['seeds']:,} seeds per mutant, {provenance['seeds_max']:,} if the claim must kill it"
+    return f"stored result{stale} ({seeds}); recompute: {provenance['command']}"
+
+
+def kills_notes(results: Sequence[ClaimResult]) -> list[str]:
+    """Return a `kills_note` for each system among the results."""
+    by_system = {row.system: row.evidence["stored_kills"] for row in results if "stored_kills" in row.evidence}
+    return [f"kills of {system}: {kills_note(provenance)}" for system, provenance in by_system.items()]

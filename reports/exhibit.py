@@ -1,4 +1,4 @@
-"""An exhibit: a history and what was found about it; of a run that was kept, its plan and its trace, too."""
+"""The input of a report: a history with its verdicts and, for a saved run, its plan and trace."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ NO_TRACE: Final = Trace()
 
 @dataclass(frozen=True, kw_only=True)
 class Exhibit:
-    """A history, and what was found about it.
+    """A history with its verdicts.
 
     Attributes:
-        path: its file.
-        history: what is drawn.
-        verdicts: as `checkers.verdict.describe` tells them; those of a run name their claim, too.
-        trace: what happened inside; empty where only clients are known.
-        plan: what the run was made from, where it is known.
+        path: The history file.
+        history: The history to draw.
+        verdicts: In the form of `checkers.verdict.describe`. Those of a run also name their claim.
+        trace: The internal events of the nodes; empty for a history recorded by clients.
+        plan: The plan of the run, if known.
     """
 
     path: str
@@ -39,18 +39,18 @@ class Exhibit:
 
     @property
     def marked(self) -> frozenset[int]:
-        """The operations of all anomalies, by the indices of their invocations."""
-        found = [told["anomaly"]["operations"] for told in self.verdicts if told["anomaly"]]
+        """The invocation indices of the operations in all anomalies."""
+        found = [verdict["anomaly"]["operations"] for verdict in self.verdicts if verdict["anomaly"]]
         return frozenset(index for operations in found for index in operations)
 
     @property
     def facts(self) -> list[Note]:
-        """The notes of the trace that the anomalies are about."""
-        found = [told["anomaly"].get("facts", []) for told in self.verdicts if told["anomaly"]]
+        """The trace notes that the anomalies refer to."""
+        found = [verdict["anomaly"].get("facts", []) for verdict in self.verdicts if verdict["anomaly"]]
         return [Note(time, node, kind, tuple(facts)) for notes in found for time, node, kind, facts in notes]
 
     def told(self) -> dict[str, Any]:
-        """The exhibit as JSON."""
+        """Return the events and verdicts as JSON values."""
         return {
             "path": self.path,
             "events": [{"index": event.index, **json.loads(encode_event(event))} for event in self.history],
@@ -60,15 +60,15 @@ class Exhibit:
 
 
 def kept(folder: Path, history: History | None = None) -> Exhibit:
-    """The exhibit of a run in the store, with verdicts, plan and trace.
+    """Load a saved run with its verdicts, plan and trace.
 
     Args:
-        folder: where the run was kept.
-        history: that of the run, if somebody has read it before.
+        folder: The folder of the run.
+        history: Its history, if the caller has already read it.
 
     Raises:
-        UsageError: a file of it cannot be read.
-        MalformedHistory: a file of it is not what it should be.
+        UsageError: One of its files cannot be read.
+        MalformedHistory: One of its files is malformed.
     """
     path = folder / "history.jsonl"
     return Exhibit(
@@ -81,11 +81,11 @@ def kept(folder: Path, history: History | None = None) -> Exhibit:
 
 
 def exhibits_of(results: Iterable[ClaimResult]) -> list[Exhibit]:
-    """The minimal runs that these rows rest on, each once.
+    """Load the shrunk runs of these results, each once.
 
     Raises:
-        UsageError: a file of one cannot be read.
-        MalformedHistory: a file of one is not what it should be.
+        UsageError: One of their files cannot be read.
+        MalformedHistory: One of their files is malformed.
     """
     paths = [path for row in results for path in (row.history, *(failure.history for failure in row.failures))]
     return [kept(Path(path).parent) for path in dict.fromkeys(paths) if path]

@@ -1,4 +1,4 @@
-"""What was done to a system, as a history tells it: faults with their begin and end, and phases."""
+"""Extraction of fault intervals from the nemesis events of a history."""
 
 from __future__ import annotations
 
@@ -10,21 +10,21 @@ from ..histories.event import Event, Missing
 from ..histories.values import to_json
 
 ENDS: Final = {"stop": "start", "resume": "pause", "start": "kill", "restart": "crash", "heal": "partition"}
-"""What ends what, in the words of Jepsen's nemeses; there are `undo-X` and `stop-X`, too."""
+"""The Jepsen nemesis action that each action ends. In addition, `undo-X` and `stop-X` end `X`."""
 
 LASTING_UNTIL_END: Final = ("crash", "kill", "partition", "pause")
-"""Faults that last as long as the record when nothing ends them; of any other only the beginning is known."""
+"""Faults that last until the end of the history unless an event ends them. Other unended faults have only a start."""
 
 
 @dataclass
 class ShownFault:
-    """One fault.
+    """A fault to display.
 
     Attributes:
-        action: its kind.
-        value: whom it hit, as the history says it.
-        begin: the index of the event that began it.
-        end: that of the event that ended it; None where there is none.
+        action: Its kind.
+        value: Its target, as recorded in the history.
+        begin: The index of the event that started it.
+        end: The index of the event that ended it, or None.
     """
 
     action: str
@@ -34,23 +34,23 @@ class ShownFault:
 
     @property
     def name(self) -> str:
-        """`partition n1 | n2 n3`."""
+        """A label such as `partition n1 | n2 n3`."""
         return f"{self.action.removeprefix('start-')} {_whom(self.value)}".rstrip()
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The nodes that it hit by name; nobody where it hit links, or all."""
+        """The nodes that it targets by name; empty if it targets links or all nodes."""
         hit = self.value if isinstance(self.value, tuple) else ()
         return tuple(name for name in hit if isinstance(name, str) and ">" not in name)
 
     @property
     def lasts(self) -> bool:
-        """Whether it went on until the record ends."""
+        """Whether it lasts until the end of the history."""
         return self.end is None and self.action.removeprefix("start-") in LASTING_UNTIL_END
 
 
 def faults_in(events: Iterable[Event]) -> list[ShownFault]:
-    """The faults that these events of nemeses tell of, in the order in which they began."""
+    """Return the faults in these nemesis events, in the order in which they started."""
     found: list[ShownFault] = []
     for event in _without_echoes(events):
         value = None if isinstance(event.value, Missing) else event.value
@@ -71,7 +71,7 @@ def _ended_by(action: str) -> tuple[str, ...]:
 
 
 def _without_echoes(events: Iterable[Event]) -> Iterator[Event]:
-    """Jepsen writes down what a nemesis is to do, and again what it has done; the latter says more."""
+    """Drop the first of Jepsen's two events for a nemesis operation; the second has more detail."""
     last: Event | None = None
     for event in events:
         is_echo = last is not None and last.action == event.action and not isinstance(last.value, tuple)

@@ -1,87 +1,193 @@
-"""What stands first when many claims were put to the test: what references lack, then what tells most about other code."""
+"""Selection of the findings with which `upheld verify` and its HTML report open.
+
+Refuted claims about reference implementations come first, because they are errors. Then follows one finding for each
+topic of the guide and for each other system. All of them are taken from the verdicts of the run.
+"""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from itertools import takewhile
 from typing import Final
 
+from ..checkers.verdict import worst
+from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.claim import Claim
 from ..claims.results import ClaimResult
+from ..harness.system import AS_STATED
+from .words import tally
 
-QUOTED: Final = re.compile(r"(?<!\w)'((?:[^']|(?<=\w)'(?=\w))+)'$")
-"""What a source says word for word stands at its end; an apostrophe between letters belongs to it."""
+OTHER_SYSTEMS_MAX: Final = 5
+"""Maximum number of findings about systems that belong to no topic."""
 
-SENTENCES_MAX: Final = 3
-"""How many sentences of a story are told where there is no room for all of it."""
+SENTENCES_MAX: Final = 4
+QUOTED_MAX: Final = 2
+"""Limits of a short counterexample: its sentences, and the operations or notes that it quotes."""
 
-TELLING: Final = 3
-"""How many findings about code that is no reference are told as sentences."""
+GUIDE_NOTE: Final = "The guide is a distributed systems primer; as-written is a port of its Go code."
 
 VARIANTS: Final = {
-    "reference": "an implementation that is to keep every promise; only its failures are errors",
-    "as-written": "{code} as it stands, slips included",
-    "as-meant": "{code} with slips of the language mended, and nothing else",
-    "as-stated": "what no implementation can do, put to the test with the reference",
+    "reference": "an implementation that must satisfy every required claim; only its failures are errors",
+    "as-written": "{code} as it stands, bugs included",
+    "as-meant": "{code} with only its language-level mistakes fixed",
+    "as-stated": "a literal reading that no implementation can guarantee, tested on the reference",
 }
-"""What the names of variants mean, where `code` is that which claims are about."""
+"""The meaning of each variant name; `code` is the code that the claims are about."""
 
 
-def by_telling(row: ClaimResult) -> tuple[bool, int]:
-    """What has a story first, and of these what names most directly what is broken."""
+@dataclass(frozen=True)
+class Topic:
+    """A subject of the guide that gets one finding.
+
+    Attributes:
+        title: Its label in the output.
+        chapter: The chapter of its claims.
+        preferred: The claims whose counterexamples are the most instructive, best first. Any other refuted claim of the
+            topic is the fallback.
+        system: The only system of the chapter that belongs to the topic, or "" if all do.
+    """
+
+    title: str
+    chapter: str
+    preferred: tuple[str, ...]
+    system: str = ""
+
+    def includes(self, row: ClaimResult) -> bool:
+        return row.chapter == self.chapter and self.system in {"", row.system}
+
+
+TOPICS: Final = (
+    Topic("CAP", "cap", ("feed.available", "bank.total", "feed.converges", "bank.linearizable")),
+    Topic("Raft", "consensus", ("raft.election_safety", "raft.leader_completeness", "raft.linearizable"), "raft-kv"),
+    Topic("Replication", "replication", ("profiles.converges", "catalog.prefix", "catalog.converges")),
+    Topic("Sharding", "sharding", ("cache.lru", "orders.durable", "cache.even")),
+    Topic("Causality", "convergence", ("chat.causal_order", "chat.clock_condition"), "chat"),
+)
+
+
+@dataclass(frozen=True)
+class Finding:
+    """The leading result of a topic or of a system.
+
+    Attributes:
+        topic: The title of the topic, or "" for a system that belongs to none.
+        row: The refuted claim, or None if the topic has none.
+        verdicts: The verdicts of all claims that it was chosen from.
+    """
+
+    topic: str
+    row: ClaimResult | None
+    verdicts: tuple[str, ...]
+
+    @property
+    def headline(self) -> str:
+        """For example, `Raft: raft-kv as-written violates raft.election_safety`."""
+        text = f"no violation found ({tally(self.verdicts)})" if self.row is None else violation(self.row)
+        return f"{self.topic}: {text}" if self.topic else text
+
+    @property
+    def verdict(self) -> str:
+        """The most severe of the verdicts."""
+        return worst(self.verdicts)
+
+
+def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
+    """Return a finding for each topic that was tested, then one for each other system with a refuted claim.
+
+    A topic is omitted if its only refutations are `failures`, which are reported separately.
+    """
+    errors = failures(results)
+    findings = []
+    for topic in TOPICS:
+        rows = [row for row in results if topic.includes(row)]
+        best = _best_refutation([row for row in rows if row not in errors], topic.preferred)
+        if best or (rows and not any(row in errors for row in rows)):
+            findings.append(Finding(topic.title, best, tuple(row.verdict for row in rows)))
+    others = [row for row in results if row not in errors and not any(topic.includes(row) for topic in TOPICS)]
+    by_system = ([row for row in others if row.system == name] for name in dict.fromkeys(row.system for row in others))
+    more = [
+        Finding("", best, tuple(row.verdict for row in rows)) for rows in by_system if (best := _best_refutation(rows))
+    ]
+    return findings + more[:OTHER_SYSTEMS_MAX]
+
+
+def _best_refutation(rows: Iterable[ClaimResult], preferred: Sequence[str] = ()) -> ClaimResult | None:
+    """Prefer a bug in code to an overstated sentence, then the preferred claims, then replayable runs."""
+
+    def rank(row: ClaimResult) -> tuple[object, ...]:
+        place = preferred.index(row.id) if row.id in preferred else len(preferred)
+        return row.variant == AS_STATED, place, not row.replay, failure_rank(row), row.variant != "as-written"
+
+    return min((row for row in rows if row.verdict == "refuted"), key=rank, default=None)
+
+
+def violation(row: ClaimResult) -> str:
+    """Return a sentence that names the system, the variant and the claim that it violates."""
+    if row.variant == AS_STATED:
+        return f"{row.id} is too strong as stated; {f'even {row.system}' if row.system else 'a'} reference violates it"
+    return " ".join(filter(None, (row.system, row.variant, "violates", row.id)))
+
+
+def reproduce_command(row: ClaimResult) -> str:
+    """Return the command that reproduces a refutation without a saved run, or "" for a user's claim."""
+    is_built_in = row.source.startswith("guide")
+    return f"upheld verify {row.id} --variant {row.variant} --details" if is_built_in else ""
+
+
+def short_counterexample(row: ClaimResult) -> list[str]:
+    """Return the start of the explanation: its first sentences, and the lines that they quote if those are few.
+
+    Quoted lines are indented, as in the full explanation.
+    """
+    lines = [line for piece in row.story for line in piece.split("\n") if line]
+    sentences = list(takewhile(lambda line: line[0] != " ", lines))
+    quoted = list(takewhile(lambda line: line[0] == " ", lines[len(sentences) :]))
+    if not sentences:
+        return lines[:QUOTED_MAX] or [row.reason]
+    if len(sentences) > SENTENCES_MAX:
+        sentences, quoted = sentences[:SENTENCES_MAX], []
+    text = " ".join(f"{line.rstrip(':.')}." for line in sentences)
+    if len(quoted) > QUOTED_MAX:
+        quoted = [quoted[0], f"  ... and {len(quoted) - 1} more"]
+    return [f"{text[:-1]}:", *quoted] if quoted else [text]
+
+
+def failure_rank(row: ClaimResult) -> tuple[bool, int]:
+    """Return a sort key that puts failures with an explanation first, and among them the most specific."""
     return not row.story, row.vagueness
 
 
 def failures(results: Iterable[ClaimResult]) -> list[ClaimResult]:
-    """What a reference must do and does not."""
+    """Return the required claims that a reference implementation violates."""
     return [row for row in results if row.variant == "reference" and row.required and row.verdict == "refuted"]
 
 
-def doubts(results: Iterable[ClaimResult]) -> list[tuple[str, list[ClaimResult]]]:
-    """Why nobody knows whether references do what they must, and of which claims; what concerns most of them first."""
+def undecided_references(results: Iterable[ClaimResult]) -> list[tuple[str, list[ClaimResult]]]:
+    """Return the undecided required claims about references, grouped by reason, largest group first."""
     rows = [row for row in results if row.variant == "reference" and row.required and row.verdict == "undecided"]
     return sorted(by_reason(rows).items(), key=lambda each: -len(each[1]))
 
 
 def by_reason(rows: Iterable[ClaimResult]) -> dict[str, list[ClaimResult]]:
-    """The rows by why they are undecided."""
-    found: dict[str, list[ClaimResult]] = {}
+    """Group rows by their reason."""
+    groups: dict[str, list[ClaimResult]] = {}
     for row in rows:
-        found.setdefault(row.reason, []).append(row)
-    return found
-
-
-def telling(results: Iterable[ClaimResult]) -> list[ClaimResult]:
-    """The most telling findings about other code, of as many systems as there are."""
-    refuted = [row for row in results if row.variant != "reference" and row.verdict == "refuted"]
-    rows = sorted(refuted, key=by_telling)
-    firsts = {row.system: row for row in reversed(rows)}
-    return sorted(firsts.values(), key=rows.index)[:TELLING]
+        groups.setdefault(row.reason, []).append(row)
+    return groups
 
 
 def is_of_the_guide(claims: Iterable[Claim | ClaimResult]) -> bool:
-    """Whether claims are about the guide's code, and not about somebody else's."""
-    return any(claim.source.startswith("guide") for claim in claims)
+    """Return whether any of the claims cites the guide, except the CAP claim that users' systems also get."""
+    return any(claim.source.startswith("guide") and not claim.id.startswith(CLAIM_PREFIX) for claim in claims)
 
 
 def other_code(rows: Iterable[ClaimResult]) -> str:
-    """What variants that are no reference are called."""
+    """Return the collective name of the variants other than the reference."""
     return "the guide's code" if is_of_the_guide(rows) else "other variants"
 
 
-def meaning(variant: str, claims: Iterable[Claim | ClaimResult]) -> str:
-    """What the name of a variant means in these claims; an empty text where nobody knows."""
-    code = "the guide's code" if is_of_the_guide(claims) else "the code in question"
+def describe_variant(variant: str, claims: Iterable[Claim | ClaimResult]) -> str:
+    """Return the meaning of a variant name in these claims, or "" for an unknown name."""
+    code = "the guide's code" if is_of_the_guide(claims) else "the code under test"
     return VARIANTS.get(variant, "").format(code=code)
-
-
-def words_of_claim(row: ClaimResult) -> str:
-    """What was said, in the words of its source where they are known."""
-    quoted = QUOTED.search(row.source)
-    return f"The guide: '{quoted[1]}'." if quoted else f"Claimed: {row.statement.rstrip('.')}."
-
-
-def words_of_finding(row: ClaimResult) -> str:
-    """What was found, without the operations that prove it."""
-    lines = [line.rstrip(":.") for piece in row.story for line in piece.split("\n") if line and line[0] != " "]
-    return " ".join(f"{line}." for line in lines[:SENTENCES_MAX]) or row.reason

@@ -1,4 +1,4 @@
-"""A list that is longer than a page: a line for each row, and where that is too much, a line for each group of them."""
+"""Long listings, which a terminal shows with one line per row or, if that is still too long, per group."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from .rows import GAP, Rows
 from .words import plain, whole
 
 PAGE: Final = 40
-"""What is longer scrolls away."""
+"""Number of lines that fit on a screen."""
 
 
 @dataclass(frozen=True)
 class Entry:
-    """One row in short.
+    """The short form of a row.
 
     Attributes:
-        group: what it belongs to; "" where all are of one kind.
-        name: what it is called.
-        about: a sentence.
+        group: Its group, or "" if the rows are not grouped.
+        name: Its name.
+        about: A one-sentence description.
     """
 
     group: str
@@ -34,12 +34,12 @@ class Entry:
 
 @dataclass(frozen=True)
 class Listed:
-    """Rows in full where they fit on a page, or go to a file; otherwise in short.
+    """A listing: in full if it fits on a screen or is redirected, and otherwise in short form.
 
     Attributes:
-        rows: all there is to say.
-        entries: each row in short.
-        more: what to type for all of it; of one group, where there are groups.
+        rows: The full listing.
+        entries: The short form of each row.
+        more: The command that prints the full listing, or that of one group.
     """
 
     rows: Rows
@@ -47,7 +47,6 @@ class Listed:
     more: str
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
-        """What rich prints."""
         if not console.is_terminal or len(console.render_lines(self.rows, options)) <= PAGE:
             yield self.rows
             return
@@ -55,8 +54,8 @@ class Listed:
         lines = self._groups() if is_long else [(entry.name, entry.about) for entry in self.entries]
         width = max(len(name) for name, _ in lines) + GAP
         for name, about in lines:
-            told = shorten(about, max(options.max_width - width, GAP), placeholder=" …", break_on_hyphens=False)
-            yield Text.assemble((plain(name).ljust(width), "bold"), plain(told))
+            text = shorten(about, max(options.max_width - width, GAP), placeholder=" …", break_on_hyphens=False)
+            yield Text.assemble((plain(name).ljust(width), "bold"), plain(text))
         yield whole(f"more: `{self.more}{f' {lines[0][0]}' if is_long else ' --details'}`", "dim")
 
     def _groups(self) -> list[tuple[str, str]]:

@@ -1,4 +1,4 @@
-"""All claims at a glance: a line for each claim and variant, then what was refuted and what nobody knows."""
+"""The `--details` output for many claims: a line per claim and variant, then the refuted and undecided ones."""
 
 from __future__ import annotations
 
@@ -11,36 +11,37 @@ from rich.table import Table
 from rich.text import Text
 
 from ..claims.results import ClaimResult
-from .exhaustive import with_bounds
+from .exhaustive import kills_notes, stored_search_lines
 from .tables import claims_table, summary
 from .words import SIGNS, STYLES, indented, listed, to_type, whole_ms
 
 STORIES_MAX: Final = 12
-"""So many rows are told with their stories; of more there is a table, and each story comes with its replay."""
+"""Maximum number of results shown with explanations. More are shown as a table with replay commands."""
 
 WIDE: Final = 130
-"""From this width on there is room for what the runs were made of."""
+"""Minimum terminal width for the column of operations and faults."""
 
 
 def overview(results: Sequence[ClaimResult]) -> RenderableType:
-    """The results of a verification, in full or at a glance."""
+    """Render results in full, or as a table if there are many."""
     return claims_table(results) if len(results) <= STORIES_MAX else Overview(results)
 
 
 LEGEND: Final = (
-    "fails: the share of runs that is ruled out, with 95 % confidence; kills: mutants that the claim refutes;\n"
-    "minimal: operations and faults of the smallest plan that shows it"
+    "fails: upper bound on the failure rate (95% confidence)\n"
+    "kills: mutants that the claim refutes (stored result)\n"
+    "minimal: operations + faults of the shrunk plan"
 )
 
 
 class Overview:
-    """Many results, as wide as there is room."""
+    """A table of results that adapts to the terminal width."""
 
     def __init__(self, results: Sequence[ClaimResult]) -> None:
         self.results = results
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
-        """A table for each chapter, the refuted rows with the lines that replay them, the undecided ones with reasons."""
+        """Yield a table per chapter, then the refuted claims with replay commands and the undecided ones with reasons."""
         width = max(len(row.id) for row in self.results)
         for chapter, rows in groupby(sorted(self.results, key=self._chapter), key=lambda row: row.chapter):
             yield _table(chapter, list(rows), width, is_wide=options.max_width >= WIDE)
@@ -49,19 +50,19 @@ class Overview:
         if measured:
             yield _times(measured, width)
             yield Text()
-        if searched := [f"{row.id} {row.variant}: {line}" for row in self.results for line in with_bounds(row)]:
-            yield from (Text("in all schedules of a scope", style="bold underline"), indented(searched), Text())
-        for verdict, heading in (("refuted", "refuted, and replayed by"), ("undecided", "undecided, because")):
+        if searched := [f"{row.id} {row.variant}: {line}" for row in self.results for line in stored_search_lines(row)]:
+            yield from (Text("model checking", style="bold underline"), indented(searched), Text())
+        for verdict, heading in (("refuted", "refuted claims"), ("undecided", "undecided claims")):
             found = [row for row in self.results if row.verdict == verdict]
             if found:
                 yield Text(heading, style="bold underline")
                 yield from (part for row in found for part in _reason(row))
                 yield Text()
-        yield Text(LEGEND, style="dim")
+        yield Text("\n".join([LEGEND, *kills_notes(self.results)]), style="dim")
         yield summary(self.results)
 
     def _chapter(self, row: ClaimResult) -> int:
-        """Where the chapter of a row comes: in the order in which they are first mentioned."""
+        """Return the position of a row's chapter, in order of first appearance."""
         return list(dict.fromkeys(each.chapter for each in self.results)).index(row.chapter)
 
 
@@ -74,14 +75,14 @@ def _table(chapter: str, rows: Sequence[ClaimResult], width: int, *, is_wide: bo
             heading, no_wrap=True, justify="right", min_width=len("< 4.9%") if heading == "fails" else None
         )
     if is_wide:
-        table.add_column("operations, and faults that fired", overflow="fold")
+        table.add_column("operations; faults fired", overflow="fold")
     for row in rows:
         table.add_row(*_cells(row), *([_made_of(row)] if is_wide else []))
     return table
 
 
 def _cells(row: ClaimResult) -> tuple[Text | str, ...]:
-    """Verdict and claim, variant, judged runs, the bound on failures, mutants killed, operations and faults of the plan."""
+    """Return the verdict and claim, variant, conclusive runs, failure rate bound, killed mutants and plan size."""
     is_minimal = row.plan_operations is not None and row.plan_faults is not None
     return (
         Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), " ", row.id),
@@ -94,10 +95,10 @@ def _cells(row: ClaimResult) -> tuple[Text | str, ...]:
 
 
 def _times(rows: Sequence[ClaimResult], width: int) -> Table:
-    """How long what was promised took: in the run in the middle, in all but one of a hundred, and in the slowest."""
+    """Return a table of recovery times for liveness claims: median, 99th percentile and maximum."""
     table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="bold")
-    table.add_column("time that it took after the heal", no_wrap=True, min_width=width + 2)
-    for heading in ("median", "99 %", "longest"):
+    table.add_column("recovery time after the heal", no_wrap=True, min_width=width + 2)
+    for heading in ("median", "p99", "max"):
         table.add_column(heading, no_wrap=True, justify="right")
     for row in rows:
         took = row.evidence["took_ns"]
@@ -112,7 +113,7 @@ def _made_of(row: ClaimResult) -> str:
 
 
 def _reason(row: ClaimResult) -> Iterator[RenderableType]:
-    """Why a row is not upheld, in a line; and the line that replays it."""
+    """Yield the reason why a claim is not upheld, and its replay command."""
     why = row.reason if row.verdict == "undecided" else row.anomaly or row.reason
     yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id} {row.variant}: {why}")
     if row.replay:

@@ -1,4 +1,4 @@
-"""Whatever comes in rows: a table where there is room for it, and otherwise an entry for each row with its sentences below."""
+"""Tabular output: a table if it fits the terminal, and otherwise one entry per row with long cells below it."""
 
 from __future__ import annotations
 
@@ -15,18 +15,17 @@ from .words import Headed, Indented, plain
 
 GAP: Final = 2
 SHORT: Final = 36
-"""A column that is no wider stands on the lines of the names."""
+"""Maximum width of a column that stays on the first line of an entry."""
 
 
 @dataclass(frozen=True)
 class Rows:
-    """Rows below headings. No word is broken, however narrow a terminal is."""
+    """Rows with headings. Words are never split, however narrow the terminal is."""
 
     headings: Sequence[str]
     rows: Sequence[Sequence[str]]
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
-        """What rich prints."""
         if sum(self._widths) + GAP * (len(self.headings) - 1) <= options.max_width:
             yield self._table()
         else:
@@ -45,7 +44,7 @@ class Rows:
         return table
 
     def _entry(self, row: Sequence[str]) -> Iterator[RenderableType]:
-        """The name with what is short in all rows; below it what is long, the first sentence without its heading."""
+        """Yield the name and the short cells on one line, then the long cells. The first prose cell has no heading."""
         name, *cells = zip(self.headings, row, self._widths, strict=True)
         short = [_told(heading, cell) for heading, cell, width in cells if cell and width <= SHORT]
         yield Headed(Text(plain(name[1]), "bold"), (" " * GAP).join(short))
@@ -54,13 +53,13 @@ class Rows:
         yield Indented([cell if heading == sentence else f"{heading}: {cell}" for heading, cell in long])
 
     def _is_prose(self, heading: str) -> bool:
-        """Whether a column has sentences, and no lists of names."""
+        """Return whether a column contains sentences, as opposed to lists of names."""
         words = [word for row in self.rows for word in row[self.headings.index(heading)].split()]
         return 2 * sum(word.endswith(",") for word in words) < len(words)
 
 
 def _told(heading: str, cell: str) -> str:
-    """A cell that says nothing without its heading gets it."""
+    """Prefix a cell with its heading if it is meaningless alone."""
     if cell in {"yes", "no"}:
         return heading if cell == "yes" else f"not {heading}"
     return f"{heading} {cell}" if set(cell) <= set("0123456789, ") else cell

@@ -1,4 +1,4 @@
-"""The sheet that a timeline is drawn on: columns for processes, a band for what is done to the system, line after line."""
+"""The line-by-line renderer of a timeline, with a column per process and a band for active faults."""
 
 from __future__ import annotations
 
@@ -14,37 +14,37 @@ from .words import counted, plain, shortened
 
 LIGHT: Final = "┌│└"
 HEAVY: Final = "┏┃┗"
-"""How an operation of an anomaly is drawn: from, through, to."""
+"""The start, middle and end characters of an operation of the anomaly; `LIGHT` has those of other operations."""
 
 OPEN: Final = NO_ANSWER[0]
-"""The end of an operation whose outcome nobody knows."""
+"""The end character of an indeterminate operation."""
 
 FACTS: Final = "facts"
-"""The process under which notes of a trace are drawn among the events of a history."""
+"""The pseudo-process under which trace notes are merged into the events of a history."""
 
 PHASE_WORDS: Final = {
-    "storm": "the storm begins: faults may strike",
-    "heal": "the storm is over: all faults end",
-    "quiet": "quiet: clients ask for nothing more",
-    "final": "the final reads begin",
+    "storm": "fault injection begins",
+    "heal": "fault injection ends: all faults heal",
+    "quiet": "quiet: clients send no more requests",
+    "final": "final reads begin",
 }
-"""What happens when a phase of a run begins."""
+"""The label for the start of each phase of a run."""
 
 BAND: Final = " ░▒▓"
-"""The band of a line on which no fault is in force, one, two, or more."""
+"""The shade of the band for zero, one, two and more active faults."""
 
 TIMED_MIN: Final = 64
-"""Sheets that are narrower have no times: the columns need the room."""
+"""Minimum width at which the time column is shown."""
 
 TEXT_MIN: Final = 12
-"""What is left for a column on the narrowest sheet."""
+"""Minimum width of a column."""
 
 
 class Sheet:
-    """Draws line after line, and knows which operations and faults are open.
+    """Renders the lines of a timeline in order, and tracks the open operations and faults.
 
     Attributes:
-        absent: the columns for which there is no room.
+        absent: The columns that do not fit.
     """
 
     def __init__(
@@ -60,43 +60,43 @@ class Sheet:
         times = [len(_time(event)) for event in shown if event.time is not None]
         self._time_width = max(times) + 2 if times and width >= TIMED_MIN else 0
         every = sorted(set(self._of.values()), key=lambda column: str(column.processes[0]).zfill(20))
-        room = max(width - len(self._gutter("", "")), TEXT_MIN)
-        self._columns = fitted(every, room) if every else []
+        available = max(width - len(self._gutter("", "")), TEXT_MIN)
+        self._columns = fitted(every, available) if every else []
         self.absent = [column for column in every if column not in self._columns]
 
     def has(self, event: Event) -> bool:
-        """Whether there is room for what an event belongs to."""
+        """Return whether the event's column is shown."""
         owner = self._owners.get(event.index)
         return owner is None or self._of.get(owner.process) not in self.absent
 
     def heading(self) -> Text:
-        """The names of the columns."""
+        """Return the line of column names."""
         names = (" " * 2).join(shortened(column.name, column.width).ljust(column.width) for column in self._columns)
         return Text((str(self._gutter("event", "time")) + names).rstrip(), style="bold")
 
     def line(self, event: Event) -> Text:
-        """One event, with whatever is open beside it."""
+        """Return the line of one event, with the open operations of the other columns."""
         self._pass(event, begins=True)
         index = "" if event.process == FACTS else str(event.index)
         line = self._gutter(index, _time(event))
         if event.index in self._owners:
             line.append_text(Text("  ").join(self._cell(column, event) for column in self._columns))
         else:
-            told = shortened(_across(event), max(self._width - len(line), TEXT_MIN))
-            line.append(told, style={FACTS: "bold red", "phases": "dim"}.get(str(event.process), "magenta"))
+            text = shortened(_across(event), max(self._width - len(line), TEXT_MIN))
+            line.append(text, style={FACTS: "bold red", "phases": "dim"}.get(str(event.process), "magenta"))
         line.rstrip()
         self._pass(event, begins=False)
         return line
 
     def gap(self, events: Sequence[Event]) -> Text:
-        """A line in place of these events."""
+        """Return a line that replaces omitted events."""
         for event in events:
             self._pass(event, begins=True)
             self._pass(event, begins=False)
-        return Text(f"⋮ {counted(len(events), 'event')} left out", style="dim")
+        return Text(f"⋮ {counted(len(events), 'event')} omitted", style="dim")
 
     def end(self) -> Text | None:
-        """What was never answered, if anything was."""
+        """Return the line that marks pending operations, if there are any."""
         if not any(column in self._open for column in self._columns):
             return None
         cells = [self._through(column, NO_ANSWER) for column in self._columns]
@@ -105,7 +105,7 @@ class Sheet:
         return line
 
     def _pass(self, event: Event, *, begins: bool) -> None:
-        """Keep in mind what is open: an operation from its invocation on, until its completion is drawn."""
+        """Update the open operations. An operation is open from its invocation until its completion is drawn."""
         if event.process != FACTS:
             self._last = event.index
         owner = self._owners.get(event.index)
@@ -118,7 +118,7 @@ class Sheet:
             self._open.pop(column, None)
 
     def _gutter(self, index: str, time: str) -> Text:
-        """The index and the time of a line, and the band of the faults that are in force there."""
+        """Return the left margin of a line: index, time and fault band."""
         line = Text(f"{index:>{self._index_width}}  ")
         if self._time_width:
             line.append(f"{time:>{self._time_width - 2}}  ", style="dim")
@@ -140,13 +140,13 @@ class Sheet:
         line = {owner.invocation: begin, owner.completion: end}.get(event.index, through)
         return self._through(column, f"{line} {column.text(event, owner)}")
 
-    def _through(self, column: Column, told: str) -> Text:
-        """What stands in a column where an operation is open."""
+    def _through(self, column: Column, text: str) -> Text:
+        """Return the cell of a column: `text` if an operation is open there, or else blank."""
         if column not in self._open:
             return Text(" " * column.width)
         is_marked = self._open[column] in self._marked
-        told = HEAVY[1] if is_marked and told == LIGHT[1] else told
-        return Text(shortened(told, column.width).ljust(column.width), style="bold red" if is_marked else "")
+        text = HEAVY[1] if is_marked and text == LIGHT[1] else text
+        return Text(shortened(text, column.width).ljust(column.width), style="bold red" if is_marked else "")
 
 
 def _time(event: Event) -> str:
@@ -154,7 +154,7 @@ def _time(event: Event) -> str:
 
 
 def _across(event: Event) -> str:
-    """What crosses all columns: a fault, a phase, or a note of the trace."""
+    """Return the text of an event that spans all columns: a fault, a phase or a trace note."""
     if event.process == FACTS:
         return plain(f"▶ {event.action}")
     if event.process == PHASES:

@@ -1,15 +1,15 @@
-"""A history as a timeline: time runs down, processes are columns, faults cross the page.
+"""Rendering of a history as a timeline: time runs down, processes are columns, and faults span all columns.
 
     event      time     0            1
         0  0.000 ms     ┌ write(7)
         1  1.200 ms     │            ┏ read()
         2  2.000 ms  ░░ ═ partition n1 | n2 n3
         3  2.500 ms  ░░ │            ┗ ok null
-                        ┊ no answer
+                        ┊ pending
 
-An operation stands in its column from its invocation to its completion; those of an anomaly have heavy lines, and one whose
-outcome nobody knows has an open end. A process that ends with an `info` leaves its column to a new one; where several stand,
-each operation names its own. The band at the left is shaded while faults are in force: darker for two, and for more.
+An operation extends from its invocation to its completion. Operations of an anomaly have heavy lines, and indeterminate
+ones an open end. A process that ends with `info` leaves its column to a new process; in a shared column, each operation
+names its process. The band on the left is shaded while faults are active, and is darker for several.
 """
 
 from __future__ import annotations
@@ -33,23 +33,23 @@ from .sheet import FACTS, Sheet
 from .words import counted, shortened
 
 WHOLE_MAX: Final = 200
-"""A history of at most so many events is drawn whole; of a longer one without an anomaly, the first so many."""
+"""Maximum number of events drawn in full. A longer history without an anomaly is cut off there."""
 
 NEAR_ANOMALY: Final = 5
 NEAR_EVENT: Final = 20
-"""How many events are drawn before and after an end of a marked operation, and the event that somebody asked for."""
+"""Number of events drawn on each side of a marked operation's events, and of the event chosen with `--around`."""
 
 
 class View(msgspec.Struct, frozen=True, kw_only=True):
-    """What to look at.
+    """The filters of a timeline.
 
     Attributes:
-        processes: only these processes or sessions; none means all.
-        nodes: only operations that these nodes answered, or were asked for; none means all.
-        key: only operations on this key, as JSON or as its bare text; None means all.
-        since_ns, until_ns: only events between these times; None means from the start, and to the end.
-        around: only what is near the event with this index; None means all.
-        whole: everything, however long it is.
+        processes: Show only these processes or sessions; all if empty.
+        nodes: Show only operations at these nodes; all if empty.
+        key: Show only operations on this key, given as JSON or as bare text; all if None.
+        since_ns, until_ns: Show only events in this interval; None leaves that side open.
+        around: Show only events near the one with this index; all if None.
+        whole: Do not shorten a long history.
     """
 
     processes: tuple[str, ...] = ()
@@ -61,16 +61,16 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
     whole: bool = False
 
     def admits(self, operation: Operation) -> bool:
-        """Whether this operation is to be drawn."""
-        mine = {str(operation.process), str(operation.session)}
-        if self.processes and not mine & set(self.processes):
+        """Return whether the operation passes the filters."""
+        names = {str(operation.process), str(operation.session)}
+        if self.processes and not names & set(self.processes):
             return False
         if self.nodes and operation.node not in self.nodes:
             return False
         return self.key is None or self.key in {to_json(operation.key), str(operation.key)}
 
     def is_in_time(self, event: Event) -> bool:
-        """Whether an event lies between the times; one without a time lies between none."""
+        """Return whether an event is in the time interval. An event without a time is in no interval."""
         if self.since_ns is None and self.until_ns is None:
             return True
         if event.time is None:
@@ -83,13 +83,13 @@ EVERYTHING: Final = View()
 
 @dataclass(frozen=True)
 class DrawnHistory:
-    """The history, drawn as wide as there is room.
+    """A timeline that adapts to the terminal width.
 
     Attributes:
-        history: what to draw.
-        marked: the operations of the anomaly, by the indices of their invocations.
-        facts: the notes of the trace that the anomaly is about.
-        view: what to leave out.
+        history: The history to draw.
+        marked: The invocation indices of the anomaly's operations.
+        facts: The trace notes that the anomaly refers to.
+        view: The filters.
     """
 
     history: History
@@ -98,19 +98,18 @@ class DrawnHistory:
     view: View = EVERYTHING
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
-        """What rich prints."""
         yield Text("\n").join(self.lines(options.max_width))
 
     def _is_of_the_world(self, event: Event) -> bool:
         return event.process not in self.history.clients and event.process != RETRIES
 
     def lines(self, width: int) -> list[Text]:
-        """The lines, none of them wider than this as long as it leaves room for a column.
+        """Return the lines. None is wider than `width`, provided that one column fits.
 
         Raises:
-            MalformedHistory: its events cannot be paired.
+            MalformedHistory: The events cannot be paired.
         """
-        every = _until_the_last_word(list(self.history))  # once: they are made when somebody looks
+        every = _until_the_last_word(list(self.history))  # events are created lazily, so iterate only once
         owners = _owners(self.history.operations, every, self.view)
         seen = [event for event in every if event.index in owners or self._is_of_the_world(event)]
         events = _with_facts(seen, self.facts)
@@ -128,24 +127,24 @@ class DrawnHistory:
 
 
 def _until_the_last_word(events: Sequence[Event]) -> Sequence[Event]:
-    """Without the phases at the end of a run in which nothing happened any more."""
+    """Drop the trailing phase events, after which nothing happened."""
     last = max((place for place, event in enumerate(events) if event.process != PHASES), default=-1)
     return events[: max(last, 0) + 1]
 
 
 def _left_out(shown: Sequence[Event], events: Sequence[Event], sheet: Sheet) -> Iterator[str]:
-    """How much is not drawn, and how to see it."""
+    """Yield notes on what is omitted and how to show it."""
     if len(shown) < len(events):
         drawn = f"{sum(map(sheet.has, shown)):,} of {counted(len(events), 'event')}"
-        yield f"{drawn} drawn; --around N, --time, --process, --key, --node choose, --all draws all"
+        yield f"{drawn} shown; select with --around N, --time, --process, --key, --node or --all"
     if sheet.absent:
         names = shortened(", ".join(column.name for column in sheet.absent), 40)
         one = sheet.absent[0].processes[0]
-        yield f"no room for {counted(len(sheet.absent), 'column')}: {names}; --process {one} draws one"
+        yield f"{counted(len(sheet.absent), 'column')} hidden: {names}; select one with --process {one}"
 
 
 def _owners(operations: Iterable[Operation], events: Sequence[Event], view: View) -> Owners:
-    """The operations to draw, by the indices of their ends, and of the retries in between."""
+    """Return the operations to draw, by the indices of their invocations, completions and retries."""
     found: Owners = {}
     for operation in operations:
         if view.admits(operation):
@@ -162,7 +161,7 @@ def _owners(operations: Iterable[Operation], events: Sequence[Event], view: View
 
 
 def _with_facts(events: Sequence[Event], facts: Sequence[Note]) -> list[Event]:
-    """The events with the notes among them, each before the first event that is later."""
+    """Merge trace notes into the events, each before the first later event."""
     noted = [
         Event(index=-1 - number, process=FACTS, kind=Kind.INFO, action=str(note), time=note.time)
         for number, note in enumerate(sorted(facts, key=lambda note: note.time))
@@ -176,22 +175,24 @@ def _with_facts(events: Sequence[Event], facts: Sequence[Note]) -> list[Event]:
 
 
 def _monotonous(events: Sequence[Event]) -> set[int]:
-    """The retries between two others of the same client: the first and the last of a row say enough."""
+    """Return the indices of the inner retries in a run of retries by one client; the first and last suffice."""
     rows = zip(events, events[1:], events[2:], strict=False)
     return {row[1].index for row in rows if {(each.process, each.value) for each in row} == {(RETRIES, row[1].value)}}
 
 
 def _near(events: Sequence[Event], owners: Owners, marked: Collection[int], view: View) -> set[int]:
-    """The indices of the events to draw: near what was asked for, near the anomaly in a long history, otherwise all."""
+    """Return the indices of the events to draw: near `view.around`, near the anomaly in a long history, or else all."""
     if view.around is not None:
         centers, reach = [place for place, event in enumerate(events) if event.index >= view.around][:1], NEAR_EVENT
         return {event.index for center in centers for event in events[max(0, center - reach) : center + reach + 1]}
-    asked = [event for event in events if view.is_in_time(event)]
-    if view.whole or len(asked) <= WHOLE_MAX:
-        return {event.index for event in asked}
+    selected = [event for event in events if view.is_in_time(event)]
+    if view.whole or len(selected) <= WHOLE_MAX:
+        return {event.index for event in selected}
     wanted = {index for index, operation in owners.items() if operation.invocation in marked}
-    centers = [place for place, event in enumerate(asked) if event.index in wanted or event.process == FACTS]
+    centers = [place for place, event in enumerate(selected) if event.index in wanted or event.process == FACTS]
     near = {
-        event.index for center in centers for event in asked[max(0, center - NEAR_ANOMALY) : center + NEAR_ANOMALY + 1]
+        event.index
+        for center in centers
+        for event in selected[max(0, center - NEAR_ANOMALY) : center + NEAR_ANOMALY + 1]
     }
-    return near or {event.index for event in asked[:WHOLE_MAX]}
+    return near or {event.index for event in selected[:WHOLE_MAX]}

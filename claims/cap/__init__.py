@@ -1,1 +1,1 @@
-"""What is said about CAP, and about the systems of that chapter."""
+"""Claims about the CAP theorem and the systems of that chapter."""

@@ -1,4 +1,4 @@
-"""Claims about the bank: a replicated state machine, the guide's code as written, and the same with locks that lock."""
+"""Claims about the bank: a replicated state machine, the guide's code as written, and that code with working locks."""
 
 from __future__ import annotations
 
@@ -30,41 +30,41 @@ from .checkers.availability import SilentWithoutQuorum
 from .checkers.simultaneity import Conserved
 
 OPENING: Final = {"a": 10, "b": 10, "c": 10}
-"""The balances of the first day."""
+"""The initial balances."""
 STRANGER: Final = "x"
-"""An account that there is not."""
+"""An account that does not exist."""
 BANK: Final = BankModel(Map(OPENING))
 STEPS_MAX: Final = 200_000
-"""Some seconds of search. Each transfer of which nobody knows whether it was made may double what there is to look at."""
+"""Step limit of the linearizability search, a few seconds. Each pending transfer can double the search space."""
 
 
-def _transfer(rng: Rng, carelessness: float) -> dict[str, Any]:
-    accounts = (*OPENING, STRANGER) if rng.random() < carelessness else tuple(OPENING)
-    amount = rng.below(6) - 5 if rng.random() < carelessness else 1 + rng.below(12)
+def _transfer(rng: Rng, invalid_rate: float) -> dict[str, Any]:
+    accounts = (*OPENING, STRANGER) if rng.random() < invalid_rate else tuple(OPENING)
+    amount = rng.below(6) - 5 if rng.random() < invalid_rate else 1 + rng.below(12)
     return {"from": rng.choice(accounts), "to": rng.choice(accounts), "amount": amount}
 
 
 def transfers(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """Clients move money between accounts, some of it more than there is, and look at the balances.
+    """Generate transfers, including overdrafts, and reads of all balances.
 
-    Now and then one asks for what makes no sense: an amount of nothing or less, or an account that there is not.
+    A few transfers are invalid: the amount is not positive, or an account does not exist.
     """
     weights = {"transfer": 1.0, "read": 1.0}
-    carelessness = rng.choice(RARELY_TO_OFTEN) / 10
+    invalid_rate = rng.choice(RARELY_TO_OFTEN) / 10
     planned: list[PlannedOperation] = []
     for client in range(stage.clients):
         place = places(stage, rng)
         times = spread(rng, min(12, stage.intensity), stage.begin_ns, stage.heal_ns)
-        asked = [(at_ns, drawn(rng, weights)) for at_ns in times]
-        asked += [(at_ns, "transfer") for at_ns in spread(rng, 3, stage.heal_ns, stage.quiet_ns)]
-        for at_ns, action in asked:
-            argument = _transfer(rng, carelessness) if action == "transfer" else None
+        requests = [(at_ns, drawn(rng, weights)) for at_ns in times]
+        requests += [(at_ns, "transfer") for at_ns in spread(rng, 3, stage.heal_ns, stage.quiet_ns)]
+        for at_ns, action in requests:
+            argument = _transfer(rng, invalid_rate) if action == "transfer" else None
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, argument=argument, node=place()))
     return [*planned, *final_reads(stage, (None,), "read")]
 
 
 SETTINGS: Final = {"accounts": OPENING, **LOG_SETTINGS, "recovery_ns": 4 * SECOND}
-"""Those of Raft, by which all variants are judged."""
+"""The settings of Raft. The time bounds of all variants are derived from them."""
 
 WORKLOADS: Final = {"transfers": Usage(transfers, {"transfer": 2, "read": 2})}
 
@@ -92,7 +92,7 @@ SYSTEM: Final = System(
 
 
 def is_owed_an_answer(operation: Operation, _evidence: Evidence) -> bool:
-    """Whoever asks for a transfer that no bank makes may be refused; and reads ask for less than transfers do."""
+    """Return whether an operation must eventually succeed. Invalid transfers may be rejected, and reads need less."""
     call = Call(operation.action, argument=operation.argument)
     return operation.action == "transfer" and any(True for _ in BANK.step(BANK.initial(), call))
 
@@ -101,84 +101,84 @@ def is_owed_an_answer(operation: Operation, _evidence: Evidence) -> bool:
 
 
 def overdrafts(evidence: Evidence) -> int:
-    """How many transfers asked for more than any account began with, or for less than nothing."""
-    asked: list[Any] = [each.argument for each in evidence.history.operations if each.action == "transfer"]
-    return sum(not 0 <= transfer["amount"] <= max(OPENING.values()) for transfer in asked)
+    """Count the transfers whose amount is negative or exceeds every initial balance."""
+    arguments: list[Any] = [each.argument for each in evidence.history.operations if each.action == "transfer"]
+    return sum(not 0 <= transfer["amount"] <= max(OPENING.values()) for transfer in arguments)
 
 
 def lost_coordinators(evidence: Evidence) -> int:
-    """How often whoever carries transfers out was lost: the leader crashed, or, where nobody leads, a client was given up."""
+    """Count coordinator failures: leader crashes or, in variants without a leader, transfers that timed out."""
     if evidence.trace.of_kind("leads"):
         return leader_crashes(evidence)
     return sum(each.action == "transfer" and each.outcome is Kind.INFO for each in evidence.history.operations)
 
 
 trials: Final = partial(Trials, system="bank", workload="transfers", faults="storm")
-"""All claims about the bank share their runs."""
+"""A `Trials` factory, so that the claims about the bank share their runs."""
 
 
 GUIDE: Final = "guide, 1, Banking System"
-BOUND: Final = "20 largest election timeouts and a client timeout after the heal"
+BOUND: Final = "20 maximum election timeouts plus one client timeout after the faults heal"
 
 _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 
 CLAIMS: Final = (
     _claim(
         id="bank.total",
-        statement="In no read does the sum of balances differ from the initial sum.",
+        statement="In every read, the balances add up to the initial total.",
         source=f"{GUIDE}: 'Perform transfer atomically'",
         by=trials(
             on_history(Bank(accounts=tuple(OPENING), total=sum(OPENING.values()), may_be_negative=True, may_grow=True))
         ),
-        killers=("credits-first",),
+        must_kill=("credits-first",),
     ),
     _claim(
         id="bank.nonnegative",
-        statement="No balance is ever below zero.",
+        statement="No balance is ever negative.",
         source=f"{GUIDE}: 'insufficient funds'",
         by=trials(on_history(Bank(accounts=tuple(OPENING), may_vary=True, may_grow=True))),
         antecedent=overdrafts,
-        killers=("no-funds-check",),
+        must_kill=("no-funds-check",),
     ),
     _claim(
         id="bank.no_torn_read",
         statement="No replica ever shows a debit without its credit.",
         source=f"{GUIDE}: 'Perform transfer atomically'",
         by=trials(Conserved()),
-        killers=("applies-in-two-steps",),
+        must_kill=("applies-in-two-steps",),
     ),
     _claim(
         id="bank.all_or_none",
         kind="eventually",
-        statement="After the heal all replicas show a transfer, or none does.",
+        statement="After the faults heal, each transfer is visible at all replicas or at none.",
         source=f"{GUIDE}: 'Check if all nodes have consistent data'",
         by=trials(Reunited(bound=consensus_bound_ns, period=longest_election_ns)),
         antecedent=lost_coordinators,
         bound=BOUND,
-        killers=("forgets-decision",),
+        must_kill=("forgets-decision",),
     ),
     _claim(
         id="bank.linearizable",
         statement="Transfers and reads are linearizable.",
         source=f"{GUIDE}: 'CP System: Prioritizes Consistency over Availability'",
         by=trials(on_history(Linearizable(BANK, steps_max=STEPS_MAX))),
-        killers=("reads-any-replica",),
+        must_kill=("reads-any-replica",),
     ),
     _claim(
         id="bank.blocks_in_partition",
-        statement="During a partition no transfer that is invoked after it began is acknowledged without a quorum.",
+        statement="A transfer invoked during a partition is not acknowledged without a quorum.",
         source=f"{GUIDE}: 'If network partition occurs, the system becomes unavailable to maintain consistency'",
         by=trials(SilentWithoutQuorum(actions=("transfer",)), workload="experiment", faults="partition"),
-        killers=("commits-without-quorum",),
+        must_kill=("commits-without-quorum",),
     ),
     _claim(
         id="bank.recovers",
         kind="eventually",
-        statement="After the heal transfers are accepted again.",
+        statement="After the faults heal, transfers succeed again.",
         source=f"{GUIDE}: 'If network partition occurs, the system becomes unavailable'",
         by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
         antecedent=lost_coordinators,
         bound=BOUND,
-        killers=("never-unlocks",),
+        must_kill=("never-unlocks",),
     ),
 )

@@ -1,4 +1,4 @@
-"""What is said about the guide's chooser: its answers, and whether systems are what it takes them for."""
+"""Claims about the guide's CAP chooser: its truth table, and whether the systems have the classes that it picks."""
 
 from __future__ import annotations
 
@@ -23,35 +23,35 @@ ANSWERS: Final[Mapping[tuple[bool, bool, bool], str]] = {
     (True, False, True): "CP",
     (True, True, True): "Impossible",
 }
-"""The guide's answer to each combination of needs: consistency, availability, tolerance of partitions."""
+"""The guide's choice for each combination of requirements: consistency, availability and partition tolerance."""
 
 NEEDS: Final = {"bank": CAPSystemChooser(True, False, True), "feed": CAPSystemChooser(False, True, True)}
-"""What the guide says that these systems need."""
+"""The requirements of these systems according to the guide."""
 
 
 def answer(chooser: CAPSystemChooser) -> str:
-    """The first word of its answer."""
+    """Return the first word of the chooser's result."""
     return chooser.choose_system().partition(" ")[0]
 
 
 def gives_the_answers(chooser: type[CAPSystemChooser]) -> Verdict:
-    """Whether a chooser gives each of the eight answers."""
+    """Check a chooser against all eight rows of the guide's table."""
     for needs, expected in ANSWERS.items():
         if (given := answer(chooser(*needs))) != expected:
             wanted = ", ".join(f"{name} {need}" for name, need in chooser(*needs)._asdict().items())
-            story = (f"Asked with {wanted}, it answers {given}.", f"The guide's answer is {expected}.")
+            story = (f"For {wanted}, the chooser returns {given}.", f"The guide specifies {expected}.")
             return Refuted(Anomaly("wrong-answer", story), checker="chooser")
     return Upheld(checker="chooser", method="all eight inputs", operations=len(ANSWERS))
 
 
 def systems_are_as_chosen(found: Mapping[str, Verdict]) -> Verdict:
-    """Whether each system is of the class that its needs ask for."""
+    """Check that the measured class of each system is the one chosen for its requirements."""
     measured = classes_of(found)
     for system, needs in NEEDS.items():
         if system in measured and measured[system] != answer(needs):
             story = (
-                f"For what {system} needs the chooser gives {answer(needs)}.",
-                f"In partitions {system} was seen to be: {measured[system]}.",
+                f"For the requirements of {system}, the chooser returns {answer(needs)}.",
+                f"The class of {system} measured under partitions is: {measured[system]}.",
             )
             return Refuted(Anomaly("another-class", story), checker="chooser", evidence={"classes": measured})
     return something_is_given_up(found)
@@ -62,16 +62,16 @@ _claim: Final = partial(Claim, chapter="cap")
 CLAIMS: Final = (
     _claim(
         id="cap.chooser_table",
-        statement="The chooser gives the guide's answer to each of its eight inputs.",
+        statement="The chooser returns the guide's result for each of its eight inputs.",
         source=f"{GUIDE}, `ChooseSystem`",
         by=Examination(examine=lambda _variant, _mutants: gives_the_answers(CAPSystemChooser)),
-        killers=("swapped-answer",),
+        must_kill=("swapped-answer",),
     ),
     _claim(
         id="cap.chooser_agrees",
-        statement="What the chooser gives for the needs of the bank and of the feed is what they turn out to be.",
+        statement="Under partitions, the bank and the feed behave as the chooser predicts (CP and AP).",
         source=f"{GUIDE}: 'Banking system - needs consistency', 'Social media - needs availability'",
-        by=Derived(claims=tuple(f"cap.experiment.{system}" for system in NEEDS), judge=systems_are_as_chosen),
+        by=Derived(claims=tuple(f"cap.experiment.{system}" for system in NEEDS), checker=systems_are_as_chosen),
         variants=("reference", "as-written", "as-meant"),
     ),
 )

@@ -1,4 +1,4 @@
-"""What each system gives up in a partition, measured: every system that names its experiment has a claim about that."""
+"""Measurement of a system's CAP class. Each system that defines an experiment gets a claim `cap.experiment.NAME`."""
 
 from __future__ import annotations
 
@@ -16,78 +16,93 @@ from ..claim import Claim, Examination
 from ..parameters import client_timeout_ns
 from .checkers.availability import Availability, Cap, cap
 
+CLAIM_PREFIX: Final = "cap.experiment."
+
 PARTITIONS: Final = 20
-"""How many partitions a system is put through: their sides, and who is asked on them, differ."""
+"""Number of runs of the experiment. They differ in the sides of the partition and in the nodes that clients contact."""
 
 CLASSES: Final[Mapping[frozenset[str], str]] = {
     frozenset({"availability"}): "CP",
     frozenset({"consistency"}): "AP",
     frozenset({"availability", "consistency"}): "neither",
 }
-"""The class of a system, by what it has given up in any partition."""
+"""The class of a system, by the properties that it violated in any run."""
 
 
 @dataclass(frozen=True)
 class GivenUp:
-    """What a system gives up in a partition, and so its class.
+    """An examination that measures what a system sacrifices during a partition, and thus its class.
 
-    Undecided where a partition seems to cost nothing: that experiment was defective, since no system keeps both.
+    The verdict is undecided if a run seems to preserve both properties. CAP rules that out, so the experiment is
+    defective.
     """
 
     system: System
 
     def __call__(self, variant: str, mutants: Sequence[str] = (), /) -> Verdict:
-        """Upheld with the class of the variant, and with the first run that shows each thing that it gives up."""
+        """Return Upheld with the class, the first run that violates each property, and the preserved properties.
+
+        A property is preserved if no run violated it or left it undecided (other than vacuously), and some run upheld it.
+        """
         experiment = self.system.experiment
-        assert experiment is not None, f"{self.system.name} names an experiment"
-        shown: dict[str, Any] = {}
-        unclear = ""
+        assert experiment is not None, f"{self.system.name} defines an experiment"
+        violations: dict[str, Any] = {}
+        verdicts: dict[str, list[Verdict]] = {"consistency": [], "availability": []}
+        undecided_reason = ""
         for seed in range(PARTITIONS):
             plan = experiment_plan(self.system, variant=variant, mutants=mutants, seed=seed)
             history = run_plan(plan, self.system).evidence.history
-            kept = cap(history, experiment.model, bound_ns=plan.client_timeout_ns, nodes=plan.node_ids)
-            if isinstance(kept.consistency, Upheld) and isinstance(kept.availability, Upheld):
-                return Undecided(reason=f"seed {seed}: {kept.reason}", checker="cap")
-            unclear = unclear or kept.reason
-            for what, story in losses(kept).items():
-                shown.setdefault(what, {"seed": seed, "story": story})
-        if not shown:
-            return Undecided(reason=unclear, checker="cap")
-        found = CLASSES[frozenset(shown)]
+            result = cap(history, experiment.model, bound_ns=plan.client_timeout_ns, nodes=plan.node_ids)
+            if isinstance(result.consistency, Upheld) and isinstance(result.availability, Upheld):
+                return Undecided(reason=f"seed {seed}: {result.reason}", checker="cap")
+            undecided_reason = undecided_reason or result.reason
+            verdicts["consistency"].append(result.consistency)
+            verdicts["availability"].append(result.availability)
+            for name, explanation in losses(result).items():
+                violations.setdefault(name, {"seed": seed, "story": explanation})
+        if not violations:
+            return Undecided(reason=undecided_reason, checker="cap")
+        found = CLASSES[frozenset(violations)]
+        preserved = [name for name in verdicts if name not in violations and _is_preserved(verdicts[name])]
         return Upheld(
             checker="cap",
             method=f"{found} in {PARTITIONS} partitions",
             operations=2 * PARTITIONS,
-            evidence={"class": found, "partitions": PARTITIONS, "given_up": shown},
+            evidence={"class": found, "partitions": PARTITIONS, "given_up": violations, "preserved": preserved},
         )
 
 
-def losses(kept: Cap) -> dict[str, list[str]]:
-    """What a partition has cost, each with its story. Whoever is told of a time-out has no answer, however soon that is."""
-    verdicts = (("consistency", kept.consistency), ("availability", kept.availability))
-    found = {what: list(verdict.anomaly.story) for what, verdict in verdicts if isinstance(verdict, Refuted)}
-    for request in kept.answered.requests:
+def _is_preserved(verdicts: Sequence[Verdict]) -> bool:
+    relevant = [each for each in verdicts if not (isinstance(each, Undecided) and each.is_vacuous)]
+    return bool(relevant) and all(isinstance(each, Upheld) for each in relevant)
+
+
+def losses(result: Cap) -> dict[str, list[str]]:
+    """Return an explanation for each property that a run violated. A timeout counts as unavailable, however early."""
+    verdicts = (("consistency", result.consistency), ("availability", result.availability))
+    found = {name: list(verdict.anomaly.story) for name, verdict in verdicts if isinstance(verdict, Refuted)}
+    for request in result.answered.requests:
         if request.fate == "given-up":
             waited = milliseconds(request.waited_ns)
-            story = f"{request.operation} was sent to {request.node}, and its client gave up after {waited}."
-            found.setdefault("availability", [story])
+            explanation = f"A request for {request.node} timed out after {waited}: {request.operation}"
+            found.setdefault("availability", [explanation])
     return found
 
 
 def answers_in_time(evidence: Evidence) -> Verdict:
-    """Whether every request to a node that is up was answered before its client gave up."""
+    """Check that every request for a live node succeeded within the client timeout."""
     return Availability(bound_ns=client_timeout_ns(evidence), nodes=evidence.trace.nodes)(evidence)
 
 
 def class_claims(system: System) -> tuple[Claim, ...]:
-    """The claim about what this system gives up, if it names an experiment."""
+    """Return the CAP claim of a system, if it defines an experiment."""
     if system.experiment is None:
         return ()
     return (
         Claim(
-            id=f"cap.experiment.{system.name}",
+            id=f"{CLAIM_PREFIX}{system.name}",
             chapter="cap",
-            statement=f"In a partition {system.name} gives up consistency or availability.",
+            statement=f"During a partition, {system.name} sacrifices consistency or availability.",
             source="guide, 1: 'When a network partition occurs (nodes can't communicate), you must choose'",
             by=Examination(examine=GivenUp(system)),
             variants=tuple(system.variants),
@@ -96,16 +111,16 @@ def class_claims(system: System) -> tuple[Claim, ...]:
 
 
 def classes_of(found: Mapping[str, Verdict]) -> dict[str, str]:
-    """The measured class by system, from the verdicts on `cap.experiment.*`; undecided ones are left out."""
+    """Return the measured class by system from the `cap.experiment.*` verdicts, omitting undecided ones."""
     measured = {name.rpartition(".")[2]: verdict.evidence for name, verdict in found.items()}
     return {system: str(evidence["class"]) for system, evidence in measured.items() if "class" in evidence}
 
 
 def something_is_given_up(found: Mapping[str, Verdict]) -> Verdict:
-    """Upheld with the class of each system; Undecided when one has not shown what it gives up."""
-    doubt = next((verdict for verdict in found.values() if isinstance(verdict, Undecided)), None)
+    """Return Upheld with the class of each system, or Undecided if the class of some system is unknown."""
+    undecided = next((verdict for verdict in found.values() if isinstance(verdict, Undecided)), None)
     measured = classes_of(found)
-    if doubt is not None or not measured:
-        return Undecided("no system was put through a partition", checker="cap") if doubt is None else doubt
-    told = ", ".join(f"{name} {kept}" for name, kept in measured.items())
-    return Upheld(checker="cap", method=told, evidence={"classes": measured})
+    if undecided is not None or not measured:
+        return Undecided("no system was tested under a partition", checker="cap") if undecided is None else undecided
+    classes = ", ".join(f"{name} {measured_class}" for name, measured_class in measured.items())
+    return Upheld(checker="cap", method=classes, evidence={"classes": measured})

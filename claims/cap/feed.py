@@ -37,12 +37,12 @@ ANTI_ENTROPY_NS: Final = 50 * MS
 
 @dataclass(frozen=True, kw_only=True)
 class Posting:
-    """People post and read feeds; every text is unique. At the end each feed is read at each node.
+    """A workload of posts with unique texts and reads of feeds. At the end, each feed is read at each node.
 
     Attributes:
-        users: whose feeds there are.
-        posts, reads: how often there is one of these, beside the other.
-        minimum: see `system.Workload`.
+        users: The owners of the feeds.
+        posts, reads: The relative frequencies of the two actions.
+        minimum: See `system.Workload`.
     """
 
     users: tuple[str, ...] = ("ann", "bob", "")
@@ -51,7 +51,7 @@ class Posting:
     minimum: Mapping[str, int] = field(default_factory=lambda: {"post": 3, "read": 3})
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-        """All operations of a run."""
+        """Return the operations of one run."""
         planned: list[PlannedOperation] = []
         for client in range(stage.clients):
             home = rng.choice(stage.nodes)
@@ -67,7 +67,7 @@ WORKLOADS: Final = {
     "posting": Posting(),
     "reading": Posting(users=("ann",), reads=9, minimum={"read": 1}),
 }
-"""The second is for copies, which a post makes worthless."""
+"""The feed's workloads. `reading` exercises the client cache, which every post invalidates."""
 
 SETTINGS: Final = {
     "anti_entropy_ns": ANTI_ENTROPY_NS,
@@ -78,7 +78,7 @@ SETTINGS: Final = {
     "retry_ns": 40 * MS,
     "recovery_ns": 10 * ANTI_ENTROPY_NS + 4 * DELAY_MAX_NS,
 }
-"""The guide's five minutes are so short that copies expire within a run. Recovery is as long as posts have to spread."""
+"""The feed's settings. The guide's five minutes are scaled down so that cache entries expire within a run."""
 
 _variant: Final = partial(Variant, workloads=WORKLOADS, runs=40, settings=SETTINGS)
 SYSTEM: Final = System(
@@ -106,21 +106,21 @@ SYSTEM: Final = System(
 
 
 def fetched(evidence: Evidence) -> History:
-    """What clients saw, without the reads that were answered with a copy: no node is responsible for those."""
+    """Return the history without the reads that were served from the client's cache, since no node produced them."""
     copies = {(note.time, identity(note.fact("key"))) for note in evidence.trace.of_kind("recalled")}
     operations = evidence.history.operations
     return evidence.history.without(each for each in operations if (each.completed_ns, identity(each.key)) in copies)
 
 
 def spread_everywhere(evidence: Evidence) -> Verdict:
-    """Whether final reads show every post that was acknowledged by a node that is still there."""
+    """Check that the final reads include every post that a surviving node acknowledged."""
     history = fetched(evidence)
     lost = Timeline(evidence).forsaken
     return Lossless(adds=("post",)).check(history.without(op for op in posts(history) if op.node in lost))
 
 
 def outlives_its_node(evidence: Evidence) -> Verdict:
-    """Whether final reads show every post that somebody has seen and that only a node acknowledged which is dead for ever."""
+    """Check that the final reads include every post that was read, and was acknowledged by a permanently crashed node."""
     history = fetched(evidence)
     lost = Timeline(evidence).forsaken
     seen = {identity(text) for op in history.operations if isinstance(op.result, tuple) for text in op.result}
@@ -129,31 +129,31 @@ def outlives_its_node(evidence: Evidence) -> Verdict:
 
 
 def posts(history: History) -> list[Operation]:
-    """All operations that post."""
+    """Return the post operations."""
     return [op for op in history.operations if op.action == "post"]
 
 
 @dataclass(frozen=True, kw_only=True)
 class Kept:
-    """Whether each node shows what it has acknowledged; `own`: to whoever posted it."""
+    """Checks that each node shows the posts that it acknowledged; with `own`, only to their authors."""
 
     own: bool = False
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict."""
+        """Return the verdict."""
         return Retained(adds=("post",), own=self.own).check(fetched(evidence))
 
 
 def alike(evidence: Evidence) -> Verdict:
-    """Whether what one user has seen, or was told, shows in all later reads."""
+    """Check that a post that was read or acknowledged appears in all later reads."""
     verdict = SetFull(adds=("post",), linearizable=True).check(fetched(evidence))
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "never-read":
-        return Undecided("nobody ever saw that post, so nobody saw more than others", checker=verdict.checker)
+        return Undecided("no read returned the post, so the feeds did not differ", checker=verdict.checker)
     return verdict
 
 
 def cache_ns(evidence: Evidence) -> int:
-    """How old a copy may be."""
+    """Return the maximum age of a cache entry."""
     return setting(evidence, "cache_ns")
 
 
@@ -161,70 +161,70 @@ def cache_ns(evidence: Evidence) -> int:
 
 
 def posts_in_cuts(evidence: Evidence) -> int:
-    """How many posts were acknowledged while a partition acted."""
+    """Count the posts acknowledged during a partition."""
     return acknowledged_in_cuts(evidence, "post")
 
 
 def crashes_after_posts(evidence: Evidence) -> int:
-    """How often a node crashed that had acknowledged a post."""
+    """Count the crashes of nodes that had acknowledged a post."""
     return crashes_after(evidence, "post")
 
 
 trials: Final = partial(Trials, system="feed", workload="posting", faults="storm")
-"""Most claims about the feed share their runs."""
+"""A `Trials` factory, so that most claims about the feed share their runs."""
 
 
 GUIDE: Final = "guide, 1, Social Media Feed"
 STORING: Final = ("reference", "as-meant")
-"""Those with anything to lose, or to show: as written, no node ever has a post."""
+"""The variants that store posts. As written, no node ever stores one."""
 
 _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 
 CLAIMS: Final = (
     _claim(
         id="feed.available",
-        statement="Every request that reaches a live node is answered within the client timeout, partition or not.",
+        statement="A client that can reach a live node gets a response in time, even during a partition.",
         source=f"{GUIDE}: 'AP System: Prioritizes Availability over Consistency'",
         by=trials(answers_in_time, workload="experiment", faults="partition"),
-        killers=("waits-for-majority",),
+        must_kill=("waits-for-majority",),
     ),
     _claim(
         id="feed.converges",
         kind="eventually",
-        statement="All nodes show every acknowledged post.",
+        statement="Every acknowledged post eventually appears at all nodes.",
         source="guide, 5, What is Eventual Consistency: 'the system will eventually become consistent'",
         by=trials(spread_everywhere),
         antecedent=posts_in_cuts,
-        bound="10 periods of anti-entropy and 4 of the largest delays after the heal",
-        killers=("no-anti-entropy",),
+        bound="10 anti-entropy periods plus 4 maximum message delays after the faults heal",
+        must_kill=("no-anti-entropy",),
     ),
     _claim(
         id="feed.survives_restart",
-        statement="An acknowledged post survives crash and restart of its node.",
+        statement="An acknowledged post survives a crash and restart of its node.",
         source=f"{GUIDE}, `AddPost`, which returns no error",
         by=trials(Kept()),
         antecedent=crashes_after_posts,
-        killers=("acknowledges-before-sync",),
+        must_kill=("acknowledges-before-sync",),
     ),
     _claim(
         id="feed.loses_with_disk",
         kind="sometimes",
-        statement="A post is lost if the only node that has it never comes back.",
-        source="the price of asking nobody else; the guide does not say it",
+        statement="A post can be lost if the only node that stores it crashes permanently.",
+        source="a consequence of acknowledging before replicating; not stated in the guide",
         by=trials(outlives_its_node),
         variants=STORING,
     ),
     _claim(
         id="feed.differs",
         kind="sometimes",
-        statement="Users see slightly different feeds.",
+        statement="Users can see different feeds.",
         source=f"{GUIDE}: 'Users might see slightly different feeds, but the system remains available'",
         by=trials(alike),
         variants=STORING,
     ),
     _claim(
         id="feed.cache_bound",
-        statement="A copy that is shown when no node answers was fetched at most five minutes ago.",
+        statement="A cached feed that is served when no node responds is at most five minutes old.",
         source=f"{GUIDE}, `GetUserFeed`: '5*time.Minute'",
         by=trials(
             CopiesExpire(bound=cache_ns),
@@ -232,13 +232,13 @@ CLAIMS: Final = (
             faults="crash",
             settings={"retry_ns": 10 * MS, "health_ns": 10 * MS},
         ),
-        killers=("no-expiry",),
+        must_kill=("no-expiry",),
     ),
     _claim(
         id="feed.read_your_writes",
-        statement="In a session that stays with one node users see their own posts.",
-        source="what people expect of a feed; the guide does not say it",
+        statement="In a session pinned to one node, users see their own posts.",
+        source="a common expectation of a feed; not stated in the guide",
         by=trials(Kept(own=True)),
-        killers=("reads-old-snapshot",),
+        must_kill=("reads-old-snapshot",),
     ),
 )

@@ -1,4 +1,4 @@
-"""When claims about the systems of this chapter are at risk: what their antecedents count."""
+"""Antecedents of the CAP claims: they count how often a run put a claim at risk."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ...histories.evidence import Evidence
 
 
 def acknowledged_in_cuts(evidence: Evidence, action: str) -> int:
-    """How many operations of that action were acknowledged while a partition acted."""
+    """Count the operations with this action that were acknowledged during a partition."""
     history = evidence.history
     times = [op.completed_ns for op in history.operations if op.action == action and op.outcome is Kind.OK]
     return sum(
@@ -20,7 +20,7 @@ def acknowledged_in_cuts(evidence: Evidence, action: str) -> int:
 
 
 def crashes_after(evidence: Evidence, action: str) -> int:
-    """How often a node crashed that had acknowledged an operation of that action."""
+    """Count the crashes of nodes that had acknowledged an operation with this action."""
     acknowledged = [op for op in evidence.history.operations if op.action == action and op.outcome is Kind.OK]
     return sum(
         any(op.node == note.node and (op.completed_ns or 0) < note.time for op in acknowledged)

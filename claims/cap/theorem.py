@@ -1,4 +1,4 @@
-"""The CAP theorem as the guide states it, held against what systems give up in a partition."""
+"""Claims from the guide's account of the CAP theorem, checked against the behavior of systems under partitions."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ MUST_CHOOSE: Final = f"{GUIDE}: 'When a network partition occurs (nodes can't co
 
 
 def no_more_is_given_up(found: Mapping[str, Verdict]) -> Verdict:
-    """Whether every system keeps what it may keep."""
+    """Check that no system sacrifices both properties. CAP does not promise this: it only rules out preserving both."""
     measured = classes_of(found)
-    careless = [name for name, kept in measured.items() if kept == "neither"]
-    if careless:
-        given_up = found[f"cap.experiment.{careless[0]}"].evidence["given_up"]
+    neither = [name for name, measured_class in measured.items() if measured_class == "neither"]
+    if neither:
+        given_up = found[f"cap.experiment.{neither[0]}"].evidence["given_up"]
         story = (
-            f"In one partition {careless[0]} gave up consistency:",
+            f"{neither[0]} is neither CP nor AP, which the CAP theorem allows. It violated consistency:",
             *(f"  {line}" for line in given_up["consistency"]["story"]),
-            "In another one it gave up availability:",
+            "It also violated availability:",
             *(f"  {line}" for line in given_up["availability"]["story"]),
         )
         return Refuted(Anomaly("neither", story), checker="cap", evidence={"classes": measured})
@@ -41,22 +41,22 @@ _experiment: Final = partial(Trials, workload="experiment", faults="partition")
 CLAIMS: Final = (
     _claim(
         id="cap.experiment",
-        statement="In a partition every system gives up consistency or availability.",
+        statement="During a partition, every system sacrifices consistency or availability.",
         source=MUST_CHOOSE,
-        by=Derived(claims=("cap.experiment.*",), judge=something_is_given_up),
+        by=Derived(claims=("cap.experiment.*",), checker=something_is_given_up),
         variants=("reference", "as-written", "as-meant"),
     ),
     _claim(
         id="cap.must_choose",
-        statement="In a partition every system keeps consistency or availability.",
+        statement="Every system is either CP or AP: none loses both properties during a partition.",
         source=MUST_CHOOSE,
-        by=Derived(claims=("cap.experiment.*",), judge=no_more_is_given_up),
+        by=Derived(claims=("cap.experiment.*",), checker=no_more_is_given_up),
         variants=("as-stated",),
         required=False,
     ),
     _claim(
         id="cap.same_data_same_time",
-        statement="All nodes see the same data at the same time.",
+        statement="All replicas apply each update at the same instant.",
         source="guide, 1, Understanding the CAP Theorem: 'All nodes see the same data at the same time'",
         by=_of_raft(Simultaneous()),
         variants=("as-stated",),
@@ -64,27 +64,27 @@ CLAIMS: Final = (
     ),
     _claim(
         id="cap.consistency_rejects",
-        statement="On a side of a partition without a quorum a system that keeps consistency answers nothing.",
+        statement="During a partition, a CP system completes no operation on a side without a quorum.",
         source=f"{GUIDE}: 'Consistency: Reject requests to maintain data consistency'",
         by=_experiment(SilentWithoutQuorum(), system="bank"),
         variants=("reference", "as-written", "as-meant"),
-        killers=("commits-without-quorum",),
+        must_kill=("commits-without-quorum",),
     ),
     _claim(
         id="cap.availability_stale",
         kind="sometimes",
-        statement="Because of a partition a system that keeps availability answers with stale data.",
+        statement="A partition can make an AP system return stale data.",
         source=f"{GUIDE}: 'Availability: Accept requests but may serve stale data'",
         by=_experiment(on_history(Linearizable(AppendList("post"))), system="feed", blames=frozenset({"partition"})),
         variants=("reference", "as-written", "as-meant"),
     ),
     _claim(
         id="cap.single_node_ca",
-        statement="A single node is linearizable and answers everything: no partition can cut it in two.",
+        statement="A single node, which cannot be partitioned, is both linearizable and available.",
         source="guide, 1, `ChooseSystem`: 'CA System - Single node database'",
         by=_of_raft(
             all_of(on_history(Linearizable(KeyValue())), answers_in_time), settings={"sessions_max": 1000}, nodes=1
         ),
-        killers=("reads-cache",),
+        must_kill=("reads-cache",),
     ),
 )

@@ -1,1 +1,1 @@
-"""Claims put to the test in every schedule of a small scope, and the results that are kept of it."""
+"""Bounded model checking of implementations: tests claims in every schedule of a small scope, and stores the results."""

@@ -1,4 +1,4 @@
-"""Searches a scope, and says what that means for each claim."""
+"""Model checking of one scope, and the resulting verdict for each claim."""
 
 from __future__ import annotations
 
@@ -17,28 +17,28 @@ from ...histories.evidence import Evidence
 from ..outcomes import result_of_verdict
 from ..results import ClaimResult
 from .counterexample import judged, keep_counterexample
-from .kept import KeptSearch, SearchedCode
+from .kept import SearchedCode, StoredSearch
 from .scoping import Scoped, trials_of
 
 WITNESSES_MAX: Final = 1000
-"""So many schedules are looked at for one in which a claim is at risk."""
+"""Maximum number of schedules sampled to find one that puts a claim at risk."""
 
 
 class Exhausted(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of one search.
+    """The result of model checking one scope.
 
     Attributes:
-        system, variant, mutants, scope, seed, bounds, operations: what was searched.
-        settings: those that are not the variant's own.
-        states, steps, depth: how many states were found, how many steps tried, and how many lead to the last state.
-        is_reduced: whether schedules were left out that others stand for.
-        is_complete: whether these are all states.
-        cut_short: the limit that ended it.
-        reached: the bounds that kept some step from being taken.
-        claims: a row for each that looked on.
-        left_out: the ids of the others.
-        schedule: the shortest that refutes one.
-        notes: exceptions in handlers, and what else a reader must know.
+        system, variant, mutants, scope, seed, bounds, operations: What was searched.
+        settings: The settings that differ from the variant's defaults.
+        states, steps, depth: The number of states found, of steps tried, and of steps to the last state.
+        is_reduced: Whether equivalent schedules were skipped.
+        is_complete: Whether all states were visited.
+        cut_short: The limit that ended the search, or "".
+        reached: The bounds that prevented some step.
+        claims: One result per checked claim.
+        left_out: The ids of the claims that were not checked.
+        schedule: The shortest schedule that refutes a claim.
+        notes: Exceptions raised in handlers, and other caveats.
     """
 
     system: str
@@ -63,12 +63,12 @@ class Exhausted(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def verdict(self) -> str:
-        """The worst of all."""
+        """The most severe verdict of any claim."""
         return worst(row.verdict for row in self.claims)
 
-    def to_keep(self, sources: SearchedCode) -> KeptSearch:
-        """What it has decided about this code."""
-        return KeptSearch(
+    def to_stored(self, sources: SearchedCode, command: str = "") -> StoredSearch:
+        """Return the decided verdicts in the form in which they are stored."""
+        return StoredSearch(
             system=self.system,
             variant=self.variant,
             scope=self.scope,
@@ -76,57 +76,60 @@ class Exhausted(msgspec.Struct, frozen=True, kw_only=True):
             states=self.states,
             verdicts={row.id: row.verdict for row in self.claims if row.verdict != "undecided"},
             replay=next((row.replay for row in self.claims if row.replay), None),
+            command=command,
             sources=sources,
         )
 
 
-def exhaust(asked: Scoped, options: SearchOptions, store: Store) -> Exhausted:
-    """Search until all states are seen or a claim is refuted; a counter-example is run again, and kept in the store.
+def exhaust(problem: Scoped, options: SearchOptions, store: Store) -> Exhausted:
+    """Search until all states are visited or a claim is refuted. A counterexample is rerun and saved in the store.
 
     Raises:
-        UsageError: the system misuses the world.
-        NondeterministicRun: it does two things in one state.
+        UsageError: The system misuses the node interface.
+        NondeterministicRun: The system behaves in two ways in the same state.
     """
-    plan, own = asked.plan, asked.system.variant(asked.plan.variant).settings
-    found = search(plan, asked.system, asked.bounds, {each.id: trials_of(each).judge for each in asked.claims}, options)
-    schedule = tuple(way.move for way in found.path(found.states - 1)) if found.is_refuted else ()
-    refuted = keep_counterexample(asked, schedule, store) if found.is_refuted else {}
-    verdicts = _verdicts(asked, found)
+    plan, defaults = problem.plan, problem.system.variant(problem.plan.variant).settings
+    found = search(
+        plan, problem.system, problem.bounds, {each.id: trials_of(each).checker for each in problem.claims}, options
+    )
+    schedule = tuple(transition.move for transition in found.path(found.states - 1)) if found.is_refuted else ()
+    refuted = keep_counterexample(problem, schedule, store) if found.is_refuted else {}
+    verdicts = _verdicts(problem, found)
     return Exhausted(
         system=plan.system,
         variant=plan.variant,
         mutants=plan.mutants,
-        scope=asked.scope,
+        scope=problem.scope,
         seed=plan.seed,
-        bounds=asked.all_bounds,
+        bounds=problem.all_bounds,
         operations=list(msgspec.to_builtins(plan.operations, enc_hook=plain)),
-        settings={name: value for name, value in plan.settings.items() if own.get(name) != value},
+        settings={name: value for name, value in plan.settings.items() if defaults.get(name) != value},
         states=found.states,
         steps=found.steps,
         depth=found.depth,
         is_reduced=options.reduces,
         is_complete=not (found.is_refuted or found.cut_short),
         cut_short=found.cut_short,
-        reached=[name for name in asked.all_bounds if name in found.space.reached],
+        reached=[name for name in problem.all_bounds if name in found.space.reached],
         claims=[
             refuted.get(each.id) or result_of_verdict(each, plan.system, plan.variant, verdicts[each.id])
-            for each in asked.claims
+            for each in problem.claims
         ],
-        left_out=asked.left_out,
+        left_out=problem.left_out,
         schedule=schedule,
         notes=list(_notes(found)),
     )
 
 
-def _verdicts(asked: Scoped, found: ScheduleSearch) -> dict[str, Verdict]:
-    """Of claims that no state refutes. One is upheld only with a schedule in which it was at risk."""
+def _verdicts(problem: Scoped, found: ScheduleSearch) -> dict[str, Verdict]:
+    """Return the verdicts of the claims that no state refutes. Upheld requires a schedule that puts the claim at risk."""
     if found.is_refuted or found.cut_short:
         return dict.fromkeys(
-            asked.plan.claims, Undecided(found.cut_short or "the search ended at a failure of another claim")
+            problem.plan.claims, Undecided(found.cut_short or "the search stopped at a violation of another claim")
         )
-    verdicts: dict[str, Verdict] = {name: Undecided(doubt) for name, doubt in found.space.doubts.items()}
-    for evidence in _some_schedules(asked, found):
-        waiting = [claim for claim in asked.claims if claim.id not in verdicts]
+    verdicts: dict[str, Verdict] = {name: Undecided(reason) for name, reason in found.space.doubts.items()}
+    for evidence in _some_schedules(problem, found):
+        waiting = [claim for claim in problem.claims if claim.id not in verdicts]
         if not waiting:
             break
         for claim in waiting:
@@ -135,20 +138,24 @@ def _verdicts(asked: Scoped, found: ScheduleSearch) -> dict[str, Verdict]:
                     case Upheld():
                         verdicts[claim.id] = Upheld(method=f"all {found.states:,} states")
                     case Refuted():
-                        verdicts[claim.id] = Undecided("its checker refutes a whole schedule that it took step by step")
-    harmless = Undecided(
-        "no state refutes it, but none was found that puts it at risk; raise --bounds", is_vacuous=True
+                        verdicts[claim.id] = Undecided(
+                            "its checker refutes a complete schedule that it accepted step by step"
+                        )
+    vacuous = Undecided(
+        "no state refutes it, but no schedule was found that puts it at risk; raise --bounds", is_vacuous=True
     )
-    return {name: verdicts.get(name, harmless) for name in asked.plan.claims}
+    return {name: verdicts.get(name, vacuous) for name in problem.plan.claims}
 
 
-def _some_schedules(asked: Scoped, found: ScheduleSearch) -> Iterator[Evidence]:
-    """Evenly from the longest to the shortest."""
+def _some_schedules(problem: Scoped, found: ScheduleSearch) -> Iterator[Evidence]:
+    """Yield an even sample of schedules, from the longest to the shortest."""
     for state in range(found.states - 1, -1, -(found.states // WITNESSES_MAX + 1)):
-        yield evidence_of(asked.plan, [found.space.started.seen, *(way.reaction.seen for way in found.path(state))])
+        yield evidence_of(
+            problem.plan, [found.space.started.seen, *(transition.reaction.seen for transition in found.path(state))]
+        )
 
 
 def _notes(found: ScheduleSearch) -> Iterator[str]:
     if any(each.is_opaque for each in found.space.automata):
-        yield "a node or client holds an object that cannot be looked into, so its states were never merged"
+        yield "a node or client holds an object that cannot be inspected, so its states were never merged"
     yield from (f"a handler raised {finding}" for finding in sorted(found.space.findings))

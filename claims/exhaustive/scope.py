@@ -1,4 +1,4 @@
-"""A part of what a system can do that is small enough to go through all of it."""
+"""Scopes: bounds under which every schedule of a system can be explored."""
 
 from __future__ import annotations
 
@@ -9,18 +9,20 @@ from typing import Any
 from ...impl.node import Invocation
 from ..claim import Claim
 
+__all__ = ["Scope"]
+
 
 @dataclass(frozen=True, kw_only=True)
 class Scope:
-    """What `upheld exhaust` explores. The module of a system may export several as `SCOPES`; the first is the default.
+    """The bounds for `upheld exhaust`. A system's module may export several as `SCOPES`; the first is the default.
 
     Attributes:
-        name: in kebab case.
-        bounds: `nodes`, `crashes`, `timers`, `messages`, `duplicates`, `terms`; and how many `operations` are drawn from the
-            workload, for how many `clients`.
-        clients: what each client does, in order, in place of drawn operations. For the node "*" each node is tried.
-        settings: parameters of the system, in place of its own.
-        claims: ids, or claims that are made of this scope alone. Without any: all that need no time.
+        name: A name in kebab case.
+        bounds: Limits on `nodes`, `crashes`, `timers`, `messages`, `duplicates` and `terms`, and the number of
+            `operations` and `clients` to draw from the workload.
+        clients: The operations of each client, in order, in place of drawn ones. The node "*" tries every node.
+        settings: System parameters that override the defaults.
+        claims: Claim ids, or claims that apply only to this scope. By default, all claims that do not depend on time.
     """
 
     name: str

@@ -1,4 +1,4 @@
-"""From a scope and what a user asks for to what is searched: claims, bounds, and a plan that has no steps yet."""
+"""Resolution of a scope and the user's options into a search problem: claims, bounds and a plan without steps."""
 
 from __future__ import annotations
 
@@ -25,20 +25,20 @@ from .scope import Scope
 from .shipped import SCOPES
 
 DRAWN: Final = {"clients": 2, "operations": 2}
-"""How much is taken from the workload, where a scope names no operations."""
+"""Default numbers of clients and operations to draw from the workload if a scope lists no operations."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Scoped:
-    """What is searched.
+    """A fully resolved model checking problem.
 
     Attributes:
-        system, origin: with the module that has it.
-        scope: its name.
-        plan: nodes, operations and settings.
-        bounds: of each schedule.
-        claims: that look on.
-        left_out: the ids of all other claims about the variant.
+        system, origin: The system and its module.
+        scope: The name of the scope.
+        plan: The nodes, operations and settings.
+        bounds: The bounds of each schedule.
+        claims: The claims to check.
+        left_out: The ids of all other claims about the variant.
     """
 
     system: System
@@ -51,7 +51,7 @@ class Scoped:
 
     @property
     def all_bounds(self) -> dict[str, int]:
-        """Those of the plan and those of its schedules, by name."""
+        """The bounds of the plan and of its schedules, by name."""
         operations = self.plan.operations
         sizes = {
             "nodes": self.plan.nodes,
@@ -62,42 +62,44 @@ class Scoped:
 
 
 def scopes_of(system: str, registry: Registry) -> dict[str, Scope]:
-    """By name, the default first; every system has `small`, with operations from its workload.
+    """Return a system's scopes by name, the default first. Every system has `small`, which draws from its workload.
 
     Raises:
-        UsageError: the system's module exports something else as SCOPES.
+        UsageError: The module's SCOPES is not a sequence of scopes.
     """
     origin = registry.origin_of(system)
     scopes = getattr(import_origin(origin), "SCOPES", None) or SCOPES.get(system, ())
     if not isinstance(scopes, Sequence) or not all(isinstance(each, Scope) for each in scopes):
-        raise UsageError(f"{as_typed(origin)}: SCOPES should be a tuple of upheld.Scope")
+        raise UsageError(f"{as_typed(origin)}: SCOPES must be a tuple of upheld.Scope")
     found = {each.name: each for each in scopes}
     found.setdefault("small", Scope(name="small"))
     return found
 
 
 def claims_about(system: str, variant: str, registry: Registry) -> dict[str, Claim]:
-    """By id, those of its scopes included."""
+    """Return the claims about a variant by id, including those that its scopes define."""
     own = [each for scope in scopes_of(system, registry).values() for each in scope.claims if isinstance(each, Claim)]
     return {each.id: each for each in (*registry.claims_of(system), *own) if registry.is_about(each, variant)}
 
 
 def trials_of(claim: Claim) -> Trials:
-    """How a claim is judged.
+    """Return the `Trials` of a claim.
 
     Raises:
-        UsageError: no schedule could refute it.
+        UsageError: No schedule could refute the claim.
     """
     if claim.kind != "always" or not isinstance(claim.by, Trials):
-        raise UsageError(f"{claim.id} is no `always` claim about runs, so no schedule refutes it; use `upheld verify`")
+        raise UsageError(
+            f"{claim.id} is not an `always` claim about runs, so no schedule can refute it; use `upheld verify`"
+        )
     return claim.by
 
 
 def chosen_claims(names: Sequence[str], known: Mapping[str, Claim], of: str) -> tuple[Claim, ...]:
-    """The claims with these ids; without any, all that can be judged without time in the same runs as most of them.
+    """Return the named claims. By default, return the largest group of time-independent claims that share their runs.
 
     Raises:
-        UsageError: there is no such claim, or none at all.
+        UsageError: A name is unknown, or there is no suitable claim.
     """
     for name in names:
         if name not in known:
@@ -106,11 +108,11 @@ def chosen_claims(names: Sequence[str], known: Mapping[str, Claim], of: str) -> 
         return tuple(known[name] for name in dict.fromkeys(names))
     groups: dict[str, list[Claim]] = {}
     for claim in known.values():
-        if claim.kind == "always" and isinstance(by := claim.by, Trials) and is_understood(by.judge):
+        if claim.kind == "always" and isinstance(by := claim.by, Trials) and is_understood(by.checker):
             groups.setdefault(f"{_setup(by)} {by.faults}", []).append(claim)
     if not groups:
         raise UsageError(
-            f"{of} has no `always` claim that is known to need no time; name one with --claim, or use `upheld run`"
+            f"{of} has no `always` claim that is known to be independent of time; name one with --claim, or use `upheld run`"
         )
     largest = max(groups.values(), key=len)
     return tuple(largest)
@@ -121,51 +123,51 @@ def _setup(by: Trials) -> str:
 
 
 def scoped(
-    asked: ScheduledPlan, registry: Registry, scope_name: str | None = None, bounds: Mapping[str, int] | None = None
+    request: ScheduledPlan, registry: Registry, scope_name: str | None = None, bounds: Mapping[str, int] | None = None
 ) -> Scoped:
-    """What is searched for a plan that names a system, and perhaps its variant, mutants, claims, seed and fences.
+    """Resolve a plan that names a system, and optionally a variant, mutants, claims, a seed and a determinism mode.
 
     Raises:
-        UsageError: a name means nothing, or the bounds do not fit the scope.
+        UsageError: A name is unknown, or the bounds do not fit the scope.
     """
-    system = registry.system(asked.system)
-    variant, scopes = system.variant(asked.variant, asked.mutants), scopes_of(system.name, registry)
+    system = registry.system(request.system)
+    variant, scopes = system.variant(request.variant, request.mutants), scopes_of(system.name, registry)
     if variant.front == "one":
-        raise UsageError(f"the clients of {system.name} share one front, which only `upheld run` can give them")
+        raise UsageError(f"the clients of {system.name} share one front end, which only `upheld run` supports")
     if scope_name is not None and scope_name not in scopes:
         raise no_such("scope", scope_name, scopes, of=system.name)
-    scope, known = scopes[scope_name or next(iter(scopes))], claims_about(system.name, asked.variant, registry)
-    usual = [registry.claim(each) if isinstance(each, str) else each for each in scope.claims]
-    names = asked.claims or [each.id for each in usual if each.id in known]
-    claims = chosen_claims(names, known, f"{system.name} {asked.variant}")
+    scope, known = scopes[scope_name or next(iter(scopes))], claims_about(system.name, request.variant, registry)
+    defaults = [registry.claim(each) if isinstance(each, str) else each for each in scope.claims]
+    names = request.claims or [each.id for each in defaults if each.id in known]
+    claims = chosen_claims(names, known, f"{system.name} {request.variant}")
     trials = [trials_of(claim) for claim in claims]
     if len(set(map(_setup, trials))) > 1:
         raise UsageError(
             f"{', '.join(names)} differ in workload, settings or nodes; name them one at a time with --claim"
         )
     by, budget = trials[0], system.budget
-    told = _checked({**scope.bounds, **(bounds or {})}, scope)
-    nodes = told.pop("nodes", by.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
+    limits = _checked({**scope.bounds, **(bounds or {})}, scope)
+    nodes = limits.pop("nodes", by.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
     is_crashed = all("crash" in kinds_within(budget, variant, each.faults, beyond_budget=False) for each in trials)
-    told.setdefault(
+    limits.setdefault(
         "crashes", int(is_crashed and {"none": False, "minority": nodes > 2, "all": True}[budget.crashed_max])
     )
     plan = replace(
-        asked,
+        request,
         system=system.name,
         claims=tuple(claim.id for claim in claims),
         workload=by.workload,
         nodes=nodes,
         settings={**variant.settings, **by.settings, **scope.settings},
     )
-    sizes = {name: told.pop(name, size) for name, size in DRAWN.items()}
+    sizes = {name: limits.pop(name, size) for name, size in DRAWN.items()}
     operations = _drawn(system, plan, **sizes) if scope.clients is None else _named(scope, plan)
     return Scoped(
         system=system,
         origin=registry.origin_of(system.name),
         scope=scope.name,
         plan=replace(plan, operations=operations),
-        bounds=ScheduleBounds(**told),
+        bounds=ScheduleBounds(**limits),
         claims=claims,
         left_out=tuple(name for name in known if name not in plan.claims),
     )
@@ -178,9 +180,11 @@ def _checked(bounds: dict[str, int], scope: Scope) -> dict[str, int]:
             raise no_such("bound", name, known)
         least = int(name in {"nodes", "clients"})
         if type(bound) is not int or bound < least:
-            raise UsageError(f"the bound on {name} is {bound!r}; give a whole number, {least} or more")
+            raise UsageError(f"the bound on {name} is {bound!r}; use an integer, {least} or more")
         if name in DRAWN and scope.clients is not None:
-            raise UsageError(f"the scope {scope.name} names its own {name}; to have them drawn, say --scope small")
+            raise UsageError(
+                f"scope {scope.name} lists its own {name}; pass --scope small to draw them from the workload"
+            )
     return bounds
 
 
@@ -188,7 +192,7 @@ def _named(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
     found = []
     for client, invocations in enumerate(scope.clients or ()):
         if not isinstance(invocations, Sequence) or not all(isinstance(each, Invocation) for each in invocations):
-            raise UsageError(f"the scope {scope.name} should have a list of upheld.Invocation for each client")
+            raise UsageError(f"scope {scope.name} must have a list of upheld.Invocation for each client")
         for each in invocations:
             if each.node not in {"", ANY_NODE, *plan.node_ids}:
                 raise UsageError(f"the scope {scope.name} has an operation at {each.node}; raise the bound on nodes")
@@ -197,9 +201,9 @@ def _named(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
 
 
 def _drawn(system: System, plan: ScheduledPlan, *, clients: int, operations: int) -> tuple[PlannedOperation, ...]:
-    """Operations of the workload that are likely to meet: on its busiest key, reads and writes in turn, at any node."""
-    about = {name: getattr(plan, name) for name in ("variant", "workload", "seed", "nodes", "settings")}
-    drawn = generate_plan(system, **about).operations
+    """Draw operations that are likely to conflict: alternating reads and writes of the busiest key, at any node."""
+    arguments = {name: getattr(plan, name) for name in ("variant", "workload", "seed", "nodes", "settings")}
+    drawn = generate_plan(system, **arguments).operations
     keys = Counter(identity(freeze(each.key)) for each in drawn)
     ranks = {key: rank for rank, (key, _) in enumerate(keys.most_common())}
     actions = Counter(each.action for each in drawn)

@@ -1,4 +1,4 @@
-"""How runs are made, as `upheld verify` and `upheld run` are told, and how they tell how far they have come."""
+"""The options of a campaign, and its progress reports."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from .store import Store
 
 
 class CampaignProgress(msgspec.Struct, frozen=True):
-    """How far campaigns have come.
+    """A progress report on running campaigns.
 
     Attributes:
-        done, planned: runs; the plan may be cut short when every claim of a group has its verdict.
-        doing: what is being worked on, in a few words.
-        failures: how many runs have refuted each claim so far; claims that none has are left out.
-        resumed: how many of the runs were made before, by a campaign that this one goes on with.
-        news: what somebody wants to know at once, told once: that something failed, or why it ends before its time.
+        done, planned: Numbers of runs. `planned` shrinks when all claims of a group are decided early.
+        doing: The current activity, in a few words.
+        failures: The number of refuting runs so far, by system and variant (`bank as-written`) and then by claim.
+        resumed: The number of runs that were read from a results file.
+        news: A message to print once, immediately: a failure, or the reason for stopping early.
     """
 
     done: int
     planned: int
     doing: str
-    failures: Mapping[str, int] = {}
+    failures: Mapping[str, Mapping[str, int]] = {}
     resumed: int = 0
     news: str = ""
 
@@ -38,27 +38,26 @@ Report: TypeAlias = Callable[[CampaignProgress], None]
 
 @dataclass(frozen=True, kw_only=True)
 class Options:
-    """How runs are made, and how many: whatever puts a system to the test is told so.
+    """The options for testing a system in the simulator.
 
     Attributes:
-        variant: which way to build the system.
-        mutants: what to break, by the names of mutants of that variant.
-        workload, faults, nodes: in place of those that the claims name.
-        beyond_budget: whether faults may go beyond what the system declares to survive.
-        fences: `strict`, or `virtual` for code that has clocks and dice of its own (`harness.guards`).
-        runs: how many; None takes the numbers of each variant.
-        seed: the first of every run group.
-        engine: does the work, and is stopped in the end.
-        store: where minimal failures are kept; None keeps nothing.
-        budget_s: stops early after this many seconds of wall time; claims that have too few runs are then undecided.
-        progress: is told now and then.
-        keeps_going: whether all runs are made, whatever fails.
-        results: the file that then gets what came of each seed (`journal`), and that is gone on with when it is there.
-        minimises: whether the first of each kind of failure is then made minimal in the end.
-        share_min: which share of runs has to complete the minimum of the workload while faults act, for anything to be
-            upheld.
-        counts_states: whether it is told which states of its specification the runs of a system came through; not with `results`.
-        is_guided: whether plans that reach new ones are varied further.
+        variant: The implementation to run.
+        mutants: The names of the mutants to apply to that variant.
+        workload, faults, nodes: Overrides for the values that the claims specify.
+        beyond_budget: Whether to inject faults outside the system's fault budget.
+        fences: The determinism guard: `strict`, or `virtual` for code that uses the system clock or RNG.
+        runs: The number of runs, or None for each variant's default.
+        seed: The first seed of every run group.
+        engine: The executor. It is stopped at the end.
+        store: Where to save shrunk failures, or None to save nothing.
+        time_limit_s: The wall time limit. Claims with too few runs by then are undecided.
+        progress: Called periodically with a progress report.
+        keeps_going: Whether to run all seeds even after a failure.
+        results: With `keeps_going`, the journal file for the result of each seed. An existing one is resumed.
+        shrinks: With `keeps_going`, whether to shrink the first failure of each kind at the end.
+        share_min: The share of runs that must complete the workload's minimum under faults for any claim to be upheld.
+        counts_states: Whether to measure the coverage of the specification's states. Ignored with `results`.
+        is_guided: Whether to use coverage-guided search, which mutates the plans that reach new states.
     """
 
     variant: str = "reference"

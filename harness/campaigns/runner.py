@@ -1,9 +1,8 @@
-"""The runner: works campaigns off on one engine, and whatever has to be done besides; failures are made minimal there, too."""
+"""The runner, which executes campaigns and auxiliary jobs, such as shrinking, on one executor."""
 
 from __future__ import annotations
 
 import time
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -24,29 +23,31 @@ from .run_group import RunGroup, RunResult
 from .store import clear_running
 
 CHECKED_AT_ONCE: Final = 24
-"""For so many groups one fresh process is started; starting it takes longer than the runs of one group."""
+"""Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""
 
 MINIMISING_PATIENCE: Final = 30
-"""How many times as long as a run it may take to make a failure minimal, which is thousands of runs: an hour."""
+"""Timeout for shrinking, as a multiple of the timeout of one run: an hour. Shrinking takes thousands of runs."""
 
 MINIMISED_MAX: Final = 5
-"""How many failures a campaign that goes on to its end makes minimal: the first of each claim and kind of anomaly."""
+"""Maximum number of failures that `--keep-going` shrinks. It takes the first of each claim and anomaly kind."""
 
 
 TOLD_MAX: Final = 3
-"""Of how many systems a failure is told before all is done."""
+"""Maximum number of systems for which a failure is announced before the end."""
 
 
 class Runner:
-    """Campaigns and other work on one engine, within a budget of wall time.
+    """Runs campaigns and auxiliary jobs on one executor, within a time limit.
 
-    In a `with`, whatever happens: the engine is stopped, and nothing of runs in progress is left behind. An interruption ends
-    there: what was done until then is still worth something.
+    Use it as a context manager. On exit it stops the executor and removes the files of unfinished runs. It also
+    suppresses
+    a keyboard interrupt, so that the caller can report the partial results.
 
     Attributes:
-        cut_short: why campaigns go no further: "the time was up" (other work still goes on), nobody is left who works, or
-            somebody interrupted them.
-        is_interrupted: whether somebody did.
+        cut_short: Why the campaigns stopped early: the time limit (auxiliary jobs continue), the loss of all workers,
+            or
+            an interrupt. "" if they did not.
+        is_interrupted: Whether the user interrupted the run.
     """
 
     def __init__(self, options: Options) -> None:
@@ -57,6 +58,7 @@ class Runner:
         self._needed: set[str] = set()
         self._told = CampaignProgress(0, 0, "")
         self._heard_of: set[str] = set()
+        self._activities: dict[str, str] = {}
 
     def __enter__(self) -> Self:
         return self
@@ -69,7 +71,7 @@ class Runner:
             clear_running(self.options.store)
         self.is_interrupted = isinstance(error, KeyboardInterrupt)
         if self.is_interrupted:
-            self.cut_short = "somebody interrupted it"
+            self.cut_short = "interrupted by the user"
         return self.is_interrupted
 
     def also(
@@ -82,33 +84,34 @@ class Runner:
         patience: int = 1,
         is_needed: bool = True,
     ) -> None:
-        """Do some other work before all else in the next or the present round; `then` gets its result.
+        """Submit an auxiliary job ahead of all others, in the current or next round. `then` receives its result.
 
         Raises (from the round):
-            UsageError: it killed its worker, or took `patience` times as long as a run may take.
-            NoWorkers: nobody is left to do it, and without it there are no verdicts.
+            UsageError: The job killed its worker, or took `patience` times the timeout of a run.
+            NoWorkers: No workers are left, and the verdicts depend on this job.
         """
         self._then[key] = then
         self._needed |= {key} if is_needed else set()
         self._engine.submit(Job(key, work, (number,), patience), first=True)
 
     def check(self, groups: Sequence[RunGroup]) -> dict[str, str]:
-        """Make sure that first seeds give the same run every time, before anything rests on that.
+        """Submit jobs that check that the first seed of each group gives the same run every time.
 
         Returns:
-            The digests of these runs by the names of their groups, once they are made.
+            A dictionary that receives the digests of these runs by group name when the jobs finish.
         """
         digests: dict[str, str] = {}
         for at in range(0, len(groups), CHECKED_AT_ONCE):
-            some = tuple(groups[at : at + CHECKED_AT_ONCE])
-            key = f"the first seed of {some[0].name}, again and again"
-            self.also(key, partial(_checked, some), self.options.seed, digests.update)
+            batch = tuple(groups[at : at + CHECKED_AT_ONCE])
+            key = f"checking the determinism of {batch[0].name}"
+            self._activities[key] = "checking determinism"
+            self.also(key, partial(_checked, batch), self.options.seed, digests.update)
         return digests
 
     def run(self, campaigns: Sequence[Campaign]) -> None:
-        """Rounds, until each campaign is over; the first failure of each claim is made minimal besides.
+        """Run until each campaign is over, shrinking the first failure of each claim along the way.
 
-        That of the first few systems is told at once.
+        The first failures of the first few systems are announced immediately.
         """
 
         def failed(campaign: Campaign, claim: str, kind: str) -> None:
@@ -122,7 +125,7 @@ class Runner:
             self._round(campaigns, failed)
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
-        """Rounds, until each campaign is over or something has failed; the most telling failure is kept, and made minimal."""
+        """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
         self.check([campaign.group for campaign in campaigns])
         while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self.cut_short):
             self._round(campaigns)
@@ -132,12 +135,12 @@ class Runner:
         self.finish()
 
     def run_to_end(self, campaigns: Sequence[Campaign], journal: Journal | None = None) -> None:
-        """Every seed, for all groups at once, whatever fails; then the first of each kind of failure is made minimal.
+        """Run every seed for all groups, then shrink the first failure of each kind.
 
-        A journal gets what came of each seed, and is gone on with.
+        The journal, if any, is resumed and receives the result of each seed.
 
         Raises:
-            UsageError: the journal was begun by a system that ran differently.
+            UsageError: The journal was started with a system that behaved differently.
         """
         digests = self.check([campaign.group for campaign in campaigns])
         self.finish()
@@ -149,18 +152,18 @@ class Runner:
         self.finish()
 
     def finish(self) -> None:
-        """Do all other work that there is."""
+        """Run all outstanding auxiliary jobs."""
         self._round(())
 
     def _round(
         self, campaigns: Sequence[Campaign], failed: Callable[[Campaign, str, str], None] = lambda *_: None
     ) -> None:
-        """One round of each campaign that is not over, and all other work that there is."""
+        """Run one round of each unfinished campaign, and all auxiliary jobs."""
         under_way = {campaign.group.name: campaign for campaign in campaigns if not campaign.is_over}
         for campaign in under_way.values():
             self._engine.submit(campaign.next_round())
         if self._then and not under_way:
-            self._report(msgspec.structs.replace(self._told, doing=next(iter(self._then))))
+            self._report(msgspec.structs.replace(self._told, doing=self._activity(next(iter(self._then)), ())))
         for done in self._completed():
             if done.key in under_way:
                 campaign = under_way[done.key]
@@ -174,10 +177,10 @@ class Runner:
             self._tell(campaigns, done)
 
     def _completed(self) -> Iterator[Done]:
-        """What the engine has done, until nothing is left to do, or nobody who does it.
+        """Yield finished work until there is no work or no worker left.
 
         Raises:
-            NoWorkers: nobody is left, and there is work without which there are no verdicts.
+            NoWorkers: No workers are left, and the verdicts depend on an outstanding job.
         """
         try:
             yield from self._engine.completed()
@@ -185,25 +188,25 @@ class Runner:
             if self._needed:
                 raise
             if self.cut_short != str(error):
-                news = f"{error}; the campaign ends with what it has"
+                news = f"{error}; stopping with partial results"
                 self._report(msgspec.structs.replace(self._told, news=news))
             self.cut_short = str(error)
 
     def _resume(self, campaigns: Sequence[Campaign], journal: Journal, digests: Mapping[str, str]) -> None:
-        """Count what stands in a journal, if it was begun by systems that run as they do now."""
+        """Load the results in a journal, after checking that the systems still produce the same first runs."""
         for line in journal.read():
             _settle(campaigns, line.seed, line.runs, line.lost)
         for campaign in campaigns:
             if campaign.first_digest not in {"", digests[campaign.group.name]}:
                 raise UsageError(
-                    f"{journal.path}: was begun by another system: the first run of {campaign.group.name} is not what it "
-                    "was. Name another file, or remove this one"
+                    f"{journal.path}: written for another system (the first run of {campaign.group.name} differs); "
+                    "use another file, or remove this one"
                 )
         resumed = sum(campaign.taken for campaign in campaigns)
         self._told = msgspec.structs.replace(self._told, resumed=resumed)
 
     def _sweep(self, campaigns: Sequence[Campaign], journal: Journal | None) -> None:
-        """Every seed that is left, in order: a journal has no gaps."""
+        """Run all remaining seeds, and record them in order so that the journal has no gaps."""
         if self.cut_short:
             return
         first = campaigns[0]
@@ -220,89 +223,97 @@ class Runner:
             self._tell(campaigns, done)
 
     def _keep_as_found(self, campaign: Campaign, claim: str, kind: str) -> None:
-        """Keep the first failure of that kind, and tell of it, before hours may go into making it minimal."""
+        """Save and announce the first failure of this kind before shrinking it, which may take long."""
         seed = campaign.tallies[claim].failures[kind]
 
-        def tell(found: Minimal) -> None:
+        def announce(found: Minimal) -> None:
             campaign.minimal[claim, kind] = found
             what = found.story[0].rstrip(":.") if found.story else kind
-            where = f"; {as_typed(found.folder)} has it as it was found" if found.folder else ""
-            news = f"{claim} failed in run {1 + campaign.seeds.index(seed):,}: {what}. Making it small{where}"
+            where = f"; the original run is saved in {as_typed(found.folder)}" if found.folder else ""
+            news = f"{claim} failed in run {1 + campaign.seeds.index(seed):,}: {what}. Shrinking{where}"
             self._report(msgspec.structs.replace(self._told, news=news))
 
         group = replace(campaign.group, store=None)
         work = partial(as_found, group, claim, kind, self.options.store)
-        self.also(f"keeping {kind} of {claim} of {group.name}", work, seed, tell, is_needed=False)
+        key = f"saving {kind} of {claim} of {group.name}"
+        self._activities[key] = f"saving a failure of {_subject(group)}"
+        self.also(key, work, seed, announce, is_needed=False)
         self.finish()
 
     def _tell_of(self, campaign: Campaign, claim: str, kind: str) -> None:
-        """Tell the first sentence of a failure as soon as it is known."""
+        """Announce the first sentence of a failure's explanation as soon as it is available."""
         group = replace(campaign.group, store=None)
-        about = f"{group.system.name} {'+'.join((group.variant, *group.mutants))}"
 
-        def tell(found: Minimal) -> None:
+        def announce(found: Minimal) -> None:
             what = found.story[0].rstrip(":.") if found.story else kind
-            self._report(msgspec.structs.replace(self._told, news=f"found about {about}: {what} ({claim})"))
+            self._report(msgspec.structs.replace(self._told, news=f"{_subject(group)} violates {claim}: {what}"))
 
         work = partial(as_found, group, claim, kind, None)
-        self.also(
-            f"looking at {kind} of {claim} of {group.name}",
-            work,
-            campaign.tallies[claim].failures[kind],
-            tell,
-            is_needed=False,
-        )
+        key = f"explaining {kind} of {claim} of {group.name}"
+        self._activities[key] = f"explaining a failure of {_subject(group)}"
+        self.also(key, work, campaign.tallies[claim].failures[kind], announce, is_needed=False)
 
     def _minimise(self, campaign: Campaign, claim: str, kind: str) -> None:
-        """Make the first failure of that kind minimal."""
-        group = replace(campaign.group, store=None)  # many runs, and only the last is kept
+        """Submit a job that shrinks the first failure of this kind."""
+        group = replace(campaign.group, store=None)  # only the last of the many runs is saved
         work = partial(minimise, group, claim, kind, self.options.store, until=self._deadline)
-        key = f"making {kind} of {claim} of {group.name} minimal"
+        key = f"shrinking {kind} of {claim} of {group.name}"
+        self._activities[key] = f"shrinking a run of {_subject(group)}"
         seed = campaign.tallies[claim].failures[kind]
         then = partial(campaign.minimal.__setitem__, (claim, kind))
         self.also(key, work, seed, then, patience=MINIMISING_PATIENCE, is_needed=False)
 
     def _hand_over(self, done: Done) -> None:
         if done.lost:
-            raise UsageError(f"{done.key}: {done.lost}. Does a node go round for ever, or end its process?")
+            raise UsageError(f"{done.key}: {done.lost}. Check whether a node loops forever or exits the process")
         self._needed.discard(done.key)
         self._then.pop(done.key)(done.result)
 
     def _check_budget(self, under_way: Iterable[str]) -> None:
         if self._deadline is not None and time.time() > self._deadline and not self.cut_short:
-            self.cut_short = "the time was up"
+            self.cut_short = "the time limit was reached"
             for key in under_way:
                 self._engine.cancel(key)
 
+    def _activity(self, key: str, campaigns: Sequence[Campaign]) -> str:
+        """Describe the job with this key for the progress line."""
+        running = (f"running {_subject(each.group)}" for each in campaigns if each.group.name == key)
+        return next(running, self._activities.get(key, key))
+
     def _tell(self, campaigns: Sequence[Campaign], done: Done) -> None:
-        self._told = msgspec.structs.replace(self._told, doing=done.key)
+        self._told = msgspec.structs.replace(self._told, doing=self._activity(done.key, campaigns))
         if campaigns:
-            failures = Counter[str]()
+            # Start from the previous report, so that refutations by corpus plans remain when the seeds begin.
+            failures = {subject: dict(claims) for subject, claims in self._told.failures.items()}
             for campaign in campaigns:
-                failures.update({claim: tally.refuted.total() for claim, tally in campaign.refuted.items()})
+                for claim, tally in campaign.refuted.items():
+                    failures.setdefault(_subject(campaign.group), {})[claim] = tally.refuted.total()
             taken = sum(campaign.taken for campaign in campaigns)
             planned = sum(campaign.planned for campaign in campaigns)
             self._told = msgspec.structs.replace(self._told, done=taken, planned=planned, failures=failures)
         self._report(self._told)
 
 
+def _subject(group: RunGroup) -> str:
+    return f"{group.system.name} {'+'.join((group.variant, *group.mutants))}"
+
+
 def _checked(groups: Sequence[RunGroup], seed: int) -> dict[str, str]:
-    """The digest of that seed's run in each group, by the group's name: the same three times here, and elsewhere.
+    """Return the digest of this seed's run by group name, after repeating the run here and in a fresh process.
 
     Raises:
-        NondeterministicRun: the runs of a group differ.
+        NondeterministicRun: The repetitions differ.
     """
     trials = [(group.plan(seed), f"{group.origin}:SYSTEM") for group in groups]
     return dict(zip((group.name for group in groups), check_digests(trials), strict=True))
 
 
 def _results(works: Sequence[Callable[[int], RunResult]], seed: int) -> tuple[RunResult, ...]:
-    """What came of a seed, group by group."""
     return tuple(work(seed) for work in works)
 
 
 def _settle(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResult] | None, lost: str) -> None:
-    """Let each campaign have its part of what came of a seed."""
+    """Pass each campaign its part of a seed's results."""
     for number, campaign in enumerate(campaigns):
         for _ in campaign.take(
             Done(campaign.group.name, seed, None if lost or results is None else results[number], lost)
@@ -311,7 +322,7 @@ def _settle(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResul
 
 
 def _failures(campaigns: Sequence[Campaign]) -> list[tuple[Campaign, str, str]]:
-    """Claims and kinds of what failed: what names most directly what is broken first, then the lowest seed."""
+    """Return (campaign, claim, anomaly kind) for each failure: the most specific claim first, then the lowest seed."""
     found = [
         (each.vagueness, seed, campaign, each.claim, kind)
         for campaign in campaigns

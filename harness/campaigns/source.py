@@ -1,4 +1,4 @@
-"""The source that decides what a run is: that of upheld, and that of the system under test."""
+"""A byte-level digest of the source code that determines a run: upheld's and that of the system under test."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from typing import Final
 from ..modules import import_origin
 
 ROOMS: Final = ("impl", "histories", "specs", "checkers", "harness", "claims")
-"""Where upheld keeps what runs and judges."""
+"""The packages of upheld that take part in running and checking."""
 
 INSTALLED: Final = "site-packages"
-"""Where packages are, which are no part of a system even if its environment lies in its folder."""
+"""The folder name of installed packages. They are not part of a system, even if its virtual environment is inside it."""
 
 
 def code_digest(origins: Iterable[str]) -> str:
-    """blake2b, in hex, over the source of upheld and of these modules; results of different code do not belong together."""
+    """Return a hexadecimal BLAKE2b digest of the source of upheld and of these modules."""
     digest = blake2b(digest_size=16)
     for name, path in _sources(sorted(set(origins))):
         content = path.read_bytes()
@@ -29,10 +29,10 @@ def code_digest(origins: Iterable[str]) -> str:
 
 
 def _sources(origins: Sequence[str]) -> Iterator[tuple[str, Path]]:
-    """Each source file, under a name that does not depend on where it lies."""
+    """Yield each source file with a name that does not depend on its location."""
     package = Path(__file__).parents[2]
-    for room in ROOMS:
-        for path in sorted((package / room).rglob("*.py")):
+    for subpackage in ROOMS:
+        for path in sorted((package / subpackage).rglob("*.py")):
             yield path.relative_to(package).as_posix(), path
     for origin in origins:
         if origin.endswith(".py"):
@@ -42,7 +42,7 @@ def _sources(origins: Sequence[str]) -> Iterator[tuple[str, Path]]:
 
 
 def _neighbours(file: Path) -> list[Path]:
-    """A file, and those of its folder that it takes something from, and so on."""
+    """Return a file and the files in its folder that it imports from, transitively."""
     found, waiting = {file}, [import_origin(str(file))]
     while waiting:
         for value in list(vars(waiting.pop()).values()):

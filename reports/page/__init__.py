@@ -1,5 +1,5 @@
-"""The report: one HTML file with the claims, the stories and the pictures of runs and histories.
+"""The HTML report: one file with the claims, explanations and diagrams of runs and histories.
 
-`write` puts it together. What a picture is made of is data in the page (`drawing`), drawn by the scripts beside this file when
-somebody looks at it; nothing is loaded from anywhere, and the same input gives the same bytes.
+`write` assembles it. Each diagram is embedded as data (`drawing`) and drawn by the scripts in this folder when it is
+opened. The page loads no external resources, and the same input gives the same bytes.
 """

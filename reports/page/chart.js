@@ -1,12 +1,12 @@
-// How long answers took, and how many operations began, while time went on; with bands where faults were in force.
+// A chart of latency and invocation rate over time, with bands for active faults.
 
-const ENOUGH = 40;
+const CHART_OPERATIONS_MIN = 40;
 const COLUMNS = [24, 240];
 const PER_COLUMN = 8;
 const LATENCY = 110;
 const RATE = 70;
 const NAMED = 18;
-const OUTCOME_NAMES = { ok: "ended ok", fail: "failed", info: "unknown" };
+const OUTCOME_NAMES = { ok: "ok", fail: "failed", info: "indeterminate" };
 
 const counted = (number) => number.toLocaleString("en");
 const secondsOf = (ns) => `${(ns / 1e9).toLocaleString("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 })} s`;
@@ -16,8 +16,8 @@ const tookOf = (ns) => {
 };
 const kindOf = ({ outcome }) => (["ok", "fail"].includes(outcome) ? outcome : "info");
 
-// Whether there are times, and enough answers, to see anything.
-const hasChart = (model) => !!model.times && model.operations.length >= ENOUGH && latenciesOf(model).length >= ENOUGH / 2;
+// Whether the history has times and enough completed operations for a chart.
+const hasChart = (model) => !!model.times && model.operations.length >= CHART_OPERATIONS_MIN && latenciesOf(model).length >= CHART_OPERATIONS_MIN / 2;
 
 const latenciesOf = ({ times, operations }) => operations
   .filter(({ begin, end }) => end >= 0 && times[end] > times[begin])
@@ -32,21 +32,21 @@ class Chart {
     this.tall = this.latencies.length ? LATENCY + 14 : 0;
     this.floor = this.top + this.tall + RATE;
     this.paper = svg("svg", { class: "chart", height: this.floor + 26, "aria-hidden": "true" });
-    const names = { ...OUTCOME_NAMES, ...(model.faults.length ? { band: "a fault was in force" } : {}) };
+    const names = { ...OUTCOME_NAMES, ...(model.faults.length ? { band: "fault active" } : {}) };
     const key = html("ul", { class: "key" }, ...Object.entries(names).map(([name, text]) =>
       html("li", {}, svg("svg", { width: 12, height: 12, "aria-hidden": "true" }, svg("rect", { class: name, width: 12, height: 12 })), text)));
-    this.figure = html("figure", { class: "over-time" }, html("figcaption", {}, this.told()), this.paper, key);
+    this.figure = html("figure", { class: "over-time" }, html("figcaption", {}, this.caption()), this.paper, key);
     new ResizeObserver(() => this.draw()).observe(this.paper);
   }
 
-  // The chart in a sentence.
-  told() {
+  // A one-sentence summary of the chart.
+  caption() {
     const { operations } = this.model;
     const many = `${counted(operations.length)} operations`;
-    if (!this.latencies.length) return `Above, how many of ${many} began when.`;
+    if (!this.latencies.length) return `Invocations over time, ${many} in total.`;
     const took = this.latencies.map((each) => each.took).sort((one, other) => one - other);
     const within = (share) => tookOf(took[Math.min(took.length - 1, Math.floor(share * took.length))]);
-    return `${many} in ${secondsOf(this.bins.span)}. Half of the answers took at most ${within(0.5)}, 95 % at most ${within(0.95)}, the slowest ${tookOf(took.at(-1))}.`;
+    return `${many} in ${secondsOf(this.bins.span)}. Latency: median ${within(0.5)}, 95th percentile ${within(0.95)}, maximum ${tookOf(took.at(-1))}.`;
   }
 
   x(step) {
@@ -54,7 +54,7 @@ class Chart {
     return (((times ? times[step] : step) - this.bins.first) / this.bins.span) * this.width;
   }
 
-  // What is looked at below, from one step to another.
+  // Marks the range of steps that the diagram below shows.
   frame(from, to) {
     this.shown = [from, to];
     this.draw();
@@ -65,7 +65,7 @@ class Chart {
     if (!this.width) return;
     const [from, to] = this.shown || [];
     const here = this.shown ? [svg("path", { class: "here", d: `M${this.x(from)} ${this.top}V${this.floor + 4}H${Math.max(this.x(to), this.x(from) + 3)}V${this.top}` })] : [];
-    this.paper.replaceChildren(...this.bands(), ...(this.latencies.length ? this.answers() : []), ...this.rates(), ...here, ...this.times());
+    this.paper.replaceChildren(...this.bands(), ...(this.latencies.length ? this.latencyPoints() : []), ...this.rates(), ...here, ...this.times());
   }
 
   bands() {
@@ -81,8 +81,8 @@ class Chart {
     });
   }
 
-  // A point for each answer: the higher, the longer it took; each line stands for ten times as long as the one below.
-  answers() {
+  // One point per completed operation, on a logarithmic latency scale.
+  latencyPoints() {
     const took = this.latencies.map((each) => each.took);
     const low = Math.floor(Math.log10(took.reduce((least, each) => Math.min(least, each))));
     const high = Math.max(low + 1, Math.ceil(Math.log10(took.reduce((most, each) => Math.max(most, each)))));
@@ -101,7 +101,7 @@ class Chart {
     ];
   }
 
-  // How many operations began in each part of the time, by how they ended.
+  // The number of invocations in each time bin, stacked by outcome.
   rates() {
     const { counts } = this.bins;
     const most = Math.max(1, ...counts.map(([ok, fail, unknown]) => ok + fail + unknown));
@@ -111,7 +111,7 @@ class Chart {
       const [low, tall] = [this.floor - (RATE - 14) * (below / most), (RATE - 14) * (mine / most)];
       return mine ? `M${(column * per).toFixed(1)} ${low.toFixed(1)}v${(-tall).toFixed(1)}h${per.toFixed(2)}v${tall.toFixed(1)}z` : "";
     }).join("") }));
-    const rate = this.model.times ? `${counted(Math.ceil((most * counts.length * 1e9) / this.bins.span))} per s` : `${counted(most)} at once`;
+    const rate = this.model.times ? `${counted(Math.ceil((most * counts.length * 1e9) / this.bins.span))} per s` : `${counted(most)} per bin`;
     return [svg("path", { class: "grid", d: `M0 ${this.floor - RATE + 14}H${this.width}` }), ...bars,
       svg("text", { class: "scale", x: 2, y: this.floor - RATE + 11 }, rate)];
   }
@@ -125,7 +125,7 @@ class Chart {
   }
 }
 
-// How many operations began in each of equal parts of the time, by outcome: ok, fail, unknown.
+// Counts the invocations in equal time bins, by outcome: ok, fail, indeterminate.
 function binsOf({ times, last, operations }) {
   const first = times ? times[0] : 0;
   const span = Math.max(1, (times ? times[last] : last) - first);

@@ -1,4 +1,4 @@
-"""The table of claims: rows by chapter and claim, with the runs behind each as a small picture."""
+"""The claims table of the HTML report: rows by chapter and claim, each with a sparkline of its runs."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from itertools import groupby
 from typing import Any, Final
 
 from ...claims.results import ClaimResult
-from ..exhaustive import with_bounds
+from ..exhaustive import kills_label, kills_note, stored_search_lines
 from ..words import counted, listed, whole_ms
 
 HEADINGS: Final = {"cap": "CAP"}
@@ -17,11 +17,11 @@ BAR_HEIGHT_MAX: Final = 18
 
 
 def chapters_of(results: Sequence[ClaimResult], cases: Mapping[str, str]) -> list[tuple[str, list[dict[str, Any]]]]:
-    """The claims of each chapter, each with its statement and a row for each variant.
+    """Return the claims of each chapter, each with its statement and one row per variant.
 
     Args:
-        results: the rows.
-        cases: the anchors of what the page shows, by the paths of histories.
+        results: All results.
+        cases: The anchors of the runs in the page, by history path.
     """
     order = list(dict.fromkeys(row.chapter for row in results))
     ordered = sorted(results, key=lambda row: order.index(row.chapter))
@@ -45,15 +45,15 @@ def _claim(rows: Sequence[ClaimResult], cases: Mapping[str, str]) -> dict[str, A
 
 
 def _row(row: ClaimResult, cases: Mapping[str, str]) -> dict[str, Any]:
-    told = _told(row)
+    summary = _told(row)
     return {
         "verdict": row.verdict,
         "variant": row.variant,
         "case": cases.get(row.history or ""),
         "anomaly": row.anomaly or "the run",
         "size": _size(row),
-        "told": told,
-        "more": [line for line in _more(row) if not told.startswith(line)],
+        "summary": summary,
+        "more": [line for line in _more(row) if not summary.startswith(line)],
         "runs": counted(row.runs, "run").split() if row.runs else None,
         "spark": _spark(
             [("shown" if row.kind == "sometimes" and word == "refuted" else word, size) for word, size in row.series]
@@ -67,31 +67,29 @@ def _size(row: ClaimResult) -> str:
 
 
 def _told(row: ClaimResult) -> str:
-    """The one thing that matters most about a row without a run to look at."""
+    """Return the main evidence for a row that has no run to link to."""
     if row.verdict == "upheld" and row.failure_rate_below is not None:
-        return f"fails in less than {100 * row.failure_rate_below:.2g} % of runs"
+        return f"failure rate below {100 * row.failure_rate_below:.2g}%"
     if row.verdict == "upheld" and (took := row.evidence.get("took_ns")):
-        return f"took {whole_ms(took['p50'])} in the median run, {whole_ms(took['max'])} at most"
-    judged = f"{counted(row.operations, 'operation')} judged" if row.operations else ""
-    return row.reason or (row.anomaly or "").replace("-", " ") or judged
+        return f"recovery: median {whole_ms(took['p50'])}, max {whole_ms(took['max'])}"
+    checked = f"{counted(row.operations, 'operation')} checked" if row.operations else ""
+    return row.reason or (row.anomaly or "").replace("-", " ") or checked
 
 
 def _more(row: ClaimResult) -> list[str]:
-    told = [] if row.history else list(row.story)
-    told += with_bounds(row)
-    told += [counted(row.operations, "operation")] if row.operations else []
-    told += [f"faults that fired: {listed(row.faults)}"] if row.faults else []
+    lines = [] if row.history else list(row.story)
+    lines += stored_search_lines(row)
+    lines += [counted(row.operations, "operation")] if row.operations else []
+    lines += [f"faults that fired: {listed(row.faults)}"] if row.faults else []
     if row.mutants_killed is not None:
-        told.append(
-            "refutes the mutants " + ", ".join(row.mutants_killed)
-            if row.mutants_killed
-            else "kills no mutant: untested"
-        )
-    return told
+        provenance = row.evidence.get("stored_kills")
+        note = kills_note(provenance) if provenance else kills_label(row)
+        lines.append(f"kills {', '.join(row.mutants_killed) or 'no mutant (untested)'}: {note}")
+    return lines
 
 
 def _spark(series: Sequence[tuple[str, int]]) -> dict[str, Any] | None:
-    """A bar for each run, as high as it had operations; those that prove nothing are low."""
+    """Return a bar per run, proportional to its operations. Inconclusive runs get a low bar."""
     if not series:
         return None
     most = max(operations for _, operations in series) or 1
@@ -100,4 +98,4 @@ def _spark(series: Sequence[tuple[str, int]]) -> dict[str, Any] | None:
         height = 2 if word in {"vacuous", "undecided"} else max(4, round(BAR_HEIGHT_MAX * operations / most))
         bars.append({"word": word, "x": place * BAR_WIDTH, "y": BAR_HEIGHT_MAX - height, "height": height})
     counts = {word: sum(each == word for each, _ in series) for word, _ in series}
-    return {"width": len(series) * BAR_WIDTH, "bars": bars, "told": f"the first {len(series)} runs: {listed(counts)}"}
+    return {"width": len(series) * BAR_WIDTH, "bars": bars, "label": f"the first {len(series)} runs: {listed(counts)}"}

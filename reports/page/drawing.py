@@ -1,6 +1,6 @@
-"""An exhibit as the data that a picture is drawn from: columns of small numbers, and tables of what they mean.
+"""The data of a diagram: columns of small integers, with tables that decode them.
 
-`model.js` unpacks it. Values are JSON in texts, so that a browser shows them as they were written, whatever their size.
+`model.js` unpacks it. Values are JSON strings, so that a browser shows them exactly, even very large numbers.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from .texts import visible
 
 
 def drawing(exhibit: Exhibit) -> dict[str, Any]:
-    """The data of a picture, ready for JSON."""
+    """Return the data of a diagram as JSON values."""
     return _Drawing(exhibit).told()
 
 
 class _Drawing:
-    """Everything has a lane, and the steps at which it begins and ends; -1 stands for what is not there."""
+    """Builds the data. Each item has a lane, a start step and an end step; -1 means absent."""
 
     def __init__(self, exhibit: Exhibit) -> None:
         self.exhibit, self.history = exhibit, exhibit.history
@@ -54,7 +54,7 @@ class _Drawing:
         }
 
     def _operations(self) -> dict[str, Any]:
-        """The operations of clients, in the order in which they began: a column for each thing that is said about them."""
+        """Return the client operations in invocation order, as one column per attribute."""
         columns, pairing = self.history.columns, self.history.pairing
         begins, has_end = pairing.invocation, pairing.completion != ABSENT
         ends = np.where(has_end, pairing.completion, begins)
@@ -84,8 +84,8 @@ class _Drawing:
         }
 
     def _order(self, index: Sequence[int]) -> list[int]:
-        """The operations that explain each other in an order, and the one that fits nowhere after them: of the first anomaly."""
-        anomalies = (told["anomaly"] for told in self.exhibit.verdicts)
+        """Return the partial linearization of the first anomaly, followed by the operation that cannot extend it."""
+        anomalies = (verdict["anomaly"] for verdict in self.exhibit.verdicts)
         order: list[int] = next((anomaly["order"] for anomaly in anomalies if anomaly and anomaly.get("order")), [])
         numbers = {event: number for number, event in enumerate(index)} if order else {}
         return [numbers[event] for event in order if event in numbers]
@@ -93,7 +93,7 @@ class _Drawing:
     def _argument_and_result(
         self, begins: npt.NDArray[np.int64], ends: npt.NDArray[np.int64], kind: npt.NDArray[np.int8]
     ) -> tuple[npt.NDArray[np.int32], npt.NDArray[np.int32]]:
-        """What was asked with, and what came back; a request that is only confirmed has no result of its own."""
+        """Return the argument and result columns. A completion that only echoes the argument has no result."""
         columns = self.history.columns
         nulls = [code for code, value in enumerate(columns.values) if value is None]
         argument, result = columns.value[begins], columns.value[ends]
@@ -102,7 +102,7 @@ class _Drawing:
         return argument, np.where(is_confirmed | (kind != CODES[Kind.OK]), ABSENT, result)
 
     def _messages(self) -> list[list[int]]:
-        """From which lane, to which, sent and arrived at which steps, type, body, and why it was lost."""
+        """Return, for each message: source lane, target lane, send step, delivery step, type, body and drop reason."""
         sent: dict[Value, list[int]] = {}
         copies: list[list[int]] = []
         for step, note in self.steps.notes:
@@ -119,7 +119,7 @@ class _Drawing:
         return [*sent.values(), *copies]
 
     def _notes(self) -> list[list[int]]:
-        """What nodes noted, started and crashed: step, lane, kind, text, and whether the anomaly is about it."""
+        """Return, for each node note: step, lane, kind, text and whether the anomaly refers to it."""
         facts = set(map(_identity, self.exhibit.facts))
         return [
             [
@@ -134,7 +134,7 @@ class _Drawing:
         ]
 
     def _faults(self) -> list[list[Any]]:
-        """The name of each fault, the steps of its begin and its end, and the lanes that it hit; none: all."""
+        """Return, for each fault: name, start step, end step and affected lanes (empty for all)."""
         others = [event for event in self.history.nemesis() if event.process not in {"phases", RETRIES}]
         last = len(self.steps.index) - 1
         return [
@@ -148,22 +148,24 @@ class _Drawing:
         ]
 
     def _step(self, index: int) -> int:
-        """The step of the event with this index."""
+        """Return the step of the event with this index."""
         return int(self.steps.of_row[np.searchsorted(self.history.columns.index, index)])
 
 
 def _differences(numbers: npt.NDArray[np.int64]) -> Sequence[int]:
-    """The first number, then how much each is more than the one before it: shorter than the numbers themselves."""
-    told: list[int] = np.diff(numbers, prepend=0).tolist()
-    return told
+    """Delta-encode the numbers, which makes the JSON shorter."""
+    deltas: list[int] = np.diff(numbers, prepend=0).tolist()
+    return deltas
 
 
 def _body(body: Value) -> str:
-    """A message without its type, which is said beside it."""
-    told = thaw(body)
-    return to_json({name: value for name, value in told.items() if name != "type"} if isinstance(told, dict) else told)
+    """Return a message body without its type, which is shown separately."""
+    fields = thaw(body)
+    return to_json(
+        {name: value for name, value in fields.items() if name != "type"} if isinstance(fields, dict) else fields
+    )
 
 
 def _identity(note: Note) -> tuple[int, str, str, str]:
-    """What tells a note from others; facts that were kept as JSON are lists."""
+    """Return a key that identifies a note, whether its facts are tuples or lists read from JSON."""
     return note.time, note.node, note.kind, to_json(note.facts)

@@ -1,4 +1,4 @@
-// What depends on what, as a picture beside the list that says it: operations below each other, a numbered arrow for each line.
+// Draws a dependency graph next to its list of edges: stacked operations, and a numbered arrow for each edge.
 
 const PITCH = 56;
 const BOX = 28;
@@ -14,10 +14,10 @@ function drawGraph(figure) {
   const taken = new Map();
   const arrows = edges.map(([before, after], at) => {
     const [from, to] = [middle(before), middle(after)];
-    const twins = taken.get(`${before} ${after}`) || 0;
-    taken.set(`${before} ${after}`, twins + 1);
-    if (to - from === PITCH) return arrowDown(30 + 34 * twins, from + BOX / 2, to - BOX / 2, at + 1);
-    return arrowRound(width, from, to, 26 + 13 * Math.abs(to - from) / PITCH + 12 * twins, at + 1);
+    const parallel = taken.get(`${before} ${after}`) || 0;
+    taken.set(`${before} ${after}`, parallel + 1);
+    if (to - from === PITCH) return arrowDown(30 + 34 * parallel, from + BOX / 2, to - BOX / 2, at + 1);
+    return arrowRound(width, from, to, 26 + 13 * Math.abs(to - from) / PITCH + 12 * parallel, at + 1);
   });
   const room = width + 40 + 13 * names.length + 24;
   figure.querySelector("ol").before(svg("svg", { width: room, height: names.length * PITCH - BOX + 4, viewBox: `0 0 ${room} ${names.length * PITCH - BOX + 4}`, "aria-hidden": "true" }, ...arrows, ...boxes));

@@ -1,12 +1,12 @@
-// Where things stand from left to right. Time goes on as it does, but the axis stretches where there is something to read,
-// and shrinks where nothing happens; or it is true to scale.
+// Horizontal layout. By default the time axis stretches to fit labels and compresses idle periods; it can also be to
+// scale.
 
 const GAP = 11;
 const LETTER = 6.6;
 const LABEL_MAX = 30;
 const NAMED_MAX = 40;
 
-// How many letters wide a text is: some take the room of two, and marks none.
+// Text width in columns: wide characters take two, combining marks none.
 const WIDE = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/u;
 const MARK = /[\p{Mn}\u2066-\u2069]/u;
 const roomOf = (letter) => (WIDE.test(letter) ? 2 : MARK.test(letter) ? 0 : 1);
@@ -20,55 +20,55 @@ function shortened(text, most) {
   return `${left}${isOpen ? "\u2069" : ""}…`;
 }
 
-// Where several processes have followed each other in a lane, all but the first say who they are.
+// In a shared lane, each process after the first is named.
 function textOf(operation) {
   const { at, columns, isLater } = operation;
   const who = isLater ? `${columns.processes[columns.process[at]]}: ` : "";
-  return `${who}${callOf(operation)} → ${answerOf(operation)}`;
+  return `${who}${callOf(operation)} → ${resultOf(operation)}`;
 }
 
-// Notes that are said beside their points; several of one moment are said together, beside the first.
-const isLoud = (note) => note.marked || ["leads", "crash", "restart", "decided"].includes(note.type);
-const cry = (notes) => shortened(notes.map(({ type }) => type).join(", "), LABEL_MAX);
+// Notes that get a label. Simultaneous notes share one label, placed at the first.
+const isLabeled = (note) => note.marked || ["leads", "crash", "restart", "decided"].includes(note.type);
+const labelOf = (notes) => shortened(notes.map(({ type }) => type).join(", "), LABEL_MAX);
 
-function criesOf(model, items) {
-  const cries = new Map();
+function labelGroupsOf(model, items) {
+  const labelGroups = new Map();
   const last = new Map();
   for (const note of items) {
-    if (note.kind !== "note" || !isLoud(note)) continue;
+    if (note.kind !== "note" || !isLabeled(note)) continue;
     const first = last.get(note.lane);
     const isSame = first && model.times && model.times[first.begin] === model.times[note.begin];
     if (!isSame) last.set(note.lane, note);
-    cries.set(last.get(note.lane), [...(cries.get(last.get(note.lane)) || []), note]);
+    labelGroups.set(last.get(note.lane), [...(labelGroups.get(last.get(note.lane)) || []), note]);
   }
-  return cries;
+  return labelGroups;
 }
 
-// What an item needs; a message has room for its name where there are few of them.
+// The width that an item needs. Messages get space for their names only if there are few.
 function widthOf(item, isNamed) {
   if (item.kind === "operation") return Math.min(LABEL_MAX, lengthOf(textOf(item))) * LETTER + 16;
   if (item.kind === "message") return isNamed ? lengthOf(item.type) * LETTER + 24 : 16;
   return 0;
 }
 
-// What has to have room until when: items until they end, and unanswered operations and labels until the next one beside them.
-function spansOf(items, cries) {
+// The spans that need space: items until they end; pending operations and labels until the next one in their lane.
+function spansOf(items, labelGroups) {
   const isNamed = items.filter(({ kind }) => kind === "message").length <= NAMED_MAX;
   const spans = [];
   const open = new Map();
   for (const item of items) {
-    const place = item.kind === "operation" ? item.lane : cries.has(item) ? `notes of ${item.lane}` : null;
+    const place = item.kind === "operation" ? item.lane : labelGroups.has(item) ? `notes of ${item.lane}` : null;
     if (item.end > item.begin) spans.push([item.begin, item.end, widthOf(item, isNamed)]);
     if (place === null) continue;
     const before = open.get(place);
     if (before) spans.push([before.begin, item.begin, before.room]);
-    const room = item.kind === "note" ? lengthOf(cry(cries.get(item))) * LETTER + 12 : item.end < 0 ? widthOf(item) : 0;
+    const room = item.kind === "note" ? lengthOf(labelOf(labelGroups.get(item))) * LETTER + 12 : item.end < 0 ? widthOf(item) : 0;
     open.set(place, { begin: item.begin, room });
   }
   return { spans, rest: [...open.values()] };
 }
 
-// Steps of one time stand at one place, unless an operation both begins and ends there.
+// Groups steps with the same time, unless an operation both begins and ends in the group.
 function momentsOf(model, steps, items) {
   const begins = new Map(items.filter(({ kind, end }) => kind === "operation" && end >= 0).map(({ begin, end }) => [end, begin]));
   const moments = [];
@@ -81,16 +81,16 @@ function momentsOf(model, steps, items) {
   return moments;
 }
 
-// Gives each step of these items its place: a map from step to pixels, and the width of it all.
-function axisOf(model, items, cries, { width, zoom, isTrue }) {
+// Returns the horizontal position of each step in pixels, and the total width.
+function axisOf(model, items, labelGroups, { width, zoom, isToScale }) {
   const steps = [...new Set(items.flatMap(({ begin, end }) => (end > begin ? [begin, end] : [begin])))].sort((a, b) => a - b);
   const time = (step) => (model.times ? model.times[step] : step);
-  if (isTrue) {
+  if (isToScale) {
     const [first, last] = [time(steps[0]), time(steps[steps.length - 1])];
     const per = (width * zoom - 60) / Math.max(1, last - first);
     return { x: new Map(steps.map((step) => [step, 12 + (time(step) - first) * per])), steps, width: width * zoom };
   }
-  const { spans, rest } = spansOf(items, cries);
+  const { spans, rest } = spansOf(items, labelGroups);
   const ending = new Map();
   for (const span of spans) ending.set(span[1], [...(ending.get(span[1]) || []), span]);
   const moments = momentsOf(model, steps, items);
@@ -111,7 +111,7 @@ function axisOf(model, items, cries, { width, zoom, isTrue }) {
   return { x, steps, width: end * factor };
 }
 
-// Rows in which spans from left to right do not touch: answers the row of each.
+// Packs spans into rows without overlap, and returns the row of each.
 function packed(spans) {
   const ends = [];
   return spans.map(([left, right]) => {

@@ -1,13 +1,13 @@
-// What a picture shows, in words: the data of `drawing.py`, unpacked.
+// Unpacks the data of `drawing.py`, and formats its items as text.
 
-const OUTCOMES = ["never answered", "ok", "fail", "info"];
+const OUTCOMES = ["pending", "ok", "fail", "info"];
 
 const summed = (differences) => {
   let sum = 0;
   return differences.map((more) => (sum += more));
 };
 
-// The operations, messages and notes of a history, each with the steps at which it begins and ends (-1: never).
+// The operations, messages and notes of a history, each with its start and end step (-1 if it has no end).
 function modelOf(data) {
   const times = data.times && summed(data.times);
   return {
@@ -53,7 +53,7 @@ function callOf({ columns, at }) {
 }
 
 // `7`, `ok`, `fail`, `?`
-function answerOf({ columns, at, outcome }) {
+function resultOf({ columns, at, outcome }) {
   if (outcome === "ok") return columns.result[at] < 0 ? "ok" : columns.values[columns.result[at]];
   return outcome === "fail" ? "fail" : "?";
 }
@@ -69,17 +69,17 @@ function timeOf(model, step) {
 
 const durationOf = (ns) => `${(ns / 1e6).toLocaleString("en", { maximumFractionDigits: 3 })} ms`;
 
-// What somebody wants to know about an item: a heading, and facts by name.
-function tellOf(model, item) {
-  const who = (lane) => (lane < 0 ? "nobody" : model.lanes[lane].name);
+// Returns a heading and the named details of an item.
+function detailsOf(model, item) {
+  const who = (lane) => (lane < 0 ? "unknown" : model.lanes[lane].name);
   const when = timeOf(model, item.begin);
   const until = item.end >= 0 && item.end !== item.begin ? ` to ${timeOf(model, item.end)}` : "";
   if (item.kind === "operation") {
     const { columns, at } = item;
     const events = item.end < 0 ? `${model.event(item.begin)}` : `${model.event(item.begin)} to ${model.event(item.end)}`;
-    return [`${callOf(item)} → ${answerOf(item)}`, {
+    return [`${callOf(item)} → ${resultOf(item)}`, {
       outcome: item.outcome + (item.marked ? ", part of the anomaly" : ""),
-      ...(item.place ? { order: item.isStuck ? "no order allows this answer" : `may have taken effect as number ${item.place}` } : {}),
+      ...(item.place ? { order: item.isStuck ? "no order allows this result" : `position ${item.place} in a possible order` } : {}),
       who: `process ${columns.processes[columns.process[at]]}`,
       ...(columns.node && columns.node[at] >= 0 ? { node: columns.nodes[columns.node[at]] } : {}),
       ...(at in columns.errors ? { error: columns.errors[at] } : {}),
@@ -94,10 +94,10 @@ function tellOf(model, item) {
   return [item.text, { what: item.kind, when: when + until }];
 }
 
-// One line about what happens at a step.
-function sayOf(model, { item, ends }) {
-  const who = (lane) => (lane < 0 ? "nobody" : model.lanes[lane].name);
-  if (item.kind === "operation") return ends ? `${who(item.lane)}: ${callOf(item)} ends: ${answerOf(item)}` : `${who(item.lane)}: ${callOf(item)}`;
+// Returns a one-line description of a step.
+function describeStep(model, { item, ends }) {
+  const who = (lane) => (lane < 0 ? "unknown" : model.lanes[lane].name);
+  if (item.kind === "operation") return ends ? `${who(item.lane)}: ${callOf(item)} completes: ${resultOf(item)}` : `${who(item.lane)}: ${callOf(item)}`;
   if (item.kind === "message") {
     if (ends) return `${who(item.to)} receives ${item.type} from ${who(item.from)}`;
     return `${who(item.from)} sends ${item.type} to ${who(item.to)}${item.lost ? `; lost: ${item.lost}` : ""}`;

@@ -1,38 +1,52 @@
-"""How the report on a verification opens: the answer, what every variant is, and what failed, in sentences."""
+"""The top of the HTML report of `upheld verify`: the headline, the findings and the meanings of the variants."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from ...claims.results import ClaimResult
-from ..findings import VARIANTS, doubts, failures, meaning, other_code, telling, words_of_claim, words_of_finding
+from ..answers import short_replay
+from ..findings import (
+    GUIDE_NOTE,
+    VARIANTS,
+    Finding,
+    describe_variant,
+    failures,
+    is_of_the_guide,
+    leading_findings,
+    other_code,
+    reproduce_command,
+    short_counterexample,
+    undecided_references,
+)
 from ..words import counted, tally
 
 
 def headline(results: Sequence[ClaimResult]) -> str:
-    """The answer in a line; it is about references where there are any."""
+    """Return the title of the report. It is about the references, if any were tested."""
     references = [row for row in results if row.variant == "reference" and row.required]
     if not results:
-        return "No claim was put to the test"
+        return "No claim was tested"
     if not references:
         refuted = sum(row.verdict == "refuted" for row in results)
         return f"Refuted: {refuted} of {counted(len(results), 'claim')} about {other_code(results)}"
-    every = counted(len(references), "claim")
+    total = counted(len(references), "claim")
     refuted, undecided = (sum(row.verdict == word for row in references) for word in ("refuted", "undecided"))
     if refuted:
-        return f"References break {refuted} of {every}"
+        return f"References violate {refuted} of {total}"
     if undecided:
-        return f"References keep {len(references) - undecided} of {every}, and {undecided} could not be decided"
-    return f"References keep {every}"
+        return f"References satisfy {len(references) - undecided} of {total}; {undecided} undecided"
+    return f"References satisfy {total}"
 
 
-def variants_of(results: Sequence[ClaimResult]) -> list[dict[str, str]]:
-    """Each variant with what its name means, and how many claims about it have which verdict."""
+def variant_legend(results: Sequence[ClaimResult]) -> list[dict[str, str]]:
+    """Return the meaning and the verdict counts of each variant."""
     return [
         {
             "name": name,
-            "means": meaning(name, results),
+            "means": describe_variant(name, results),
             "found": tally(row.verdict for row in results if row.variant == name),
         }
         for name in _variants(results)
@@ -43,41 +57,51 @@ def _variants(results: Sequence[ClaimResult]) -> list[str]:
     return sorted({row.variant for row in results}, key=lambda name: ([*VARIANTS, name].index(name), name))
 
 
-def failures_of(results: Sequence[ClaimResult], cases: Mapping[str, str]) -> list[dict[str, Any]]:
-    """What references fail to do, and what tells most about other code, each under its heading.
+def finding_sections(results: Sequence[ClaimResult], cases: Mapping[str, str]) -> list[dict[str, Any]]:
+    """Return the section on violations in references and the section of findings, omitting empty ones.
 
     Args:
-        results: the rows.
-        cases: the anchors of what the page shows, by the paths of histories.
+        results: All results.
+        cases: The anchors of the runs in the page, by history path.
     """
-    parts = (
-        ("What references fail to do", failures(results)),
-        (f"Most telling about {other_code(results)}", telling(results)),
+    sections = (
+        ("Violations in references", [Finding("", row, (row.verdict,)) for row in failures(results)]),
+        ("Findings", leading_findings(results)),
     )
-    return [
-        {
-            "heading": heading,
-            "variants": [
-                {"name": name, "means": meaning(name, results)} for name in _variants(rows) if name != "reference"
-            ],
-            "failures": [_failure(row, cases) for row in rows],
-        }
-        for heading, rows in parts
-        if rows
-    ]
+    return [_section(heading, findings, results, cases) for heading, findings in sections if findings]
 
 
-def doubts_of(results: Sequence[ClaimResult]) -> list[dict[str, Any]]:
-    """Why nobody knows whether references do what they must, each reason with the claims that it concerns."""
-    return [{"reason": reason, "claims": [row.id for row in rows]} for reason, rows in doubts(results)]
-
-
-def _failure(row: ClaimResult, cases: Mapping[str, str]) -> dict[str, Any]:
-    case = cases.get(row.history or "")
+def _section(
+    heading: str, findings: Sequence[Finding], results: Sequence[ClaimResult], cases: Mapping[str, str]
+) -> dict[str, Any]:
+    rows = [each.row for each in findings if each.row and each.row.variant != "reference"]
     return {
-        "claimed": words_of_claim(row),
-        "found": words_of_finding(row),
+        "heading": heading,
+        "note": GUIDE_NOTE if rows and is_of_the_guide(results) else "",
+        "variants": [{"name": name, "means": describe_variant(name, results)} for name in _variants(rows)],
+        "findings": [_finding(each, cases) for each in findings],
+    }
+
+
+def _finding(finding: Finding, cases: Mapping[str, str]) -> dict[str, Any]:
+    fields = {"verdict": finding.verdict, "headline": finding.headline}
+    row = finding.row
+    if row is None:
+        return fields
+    case = cases.get(row.history or "")
+    text, *quoted = short_counterexample(row)
+    return {
+        **fields,
+        "statement": row.statement,
+        "text": text,
+        "quoted": [line.strip() for line in quoted],
+        "command": short_replay(Path(row.plan).parent) if row.plan else reproduce_command(row),
         "about": f"{row.system} {row.variant}",
         "href": case or row.id,
         "link": "See the run" if case else "See its row",
     }
+
+
+def undecided_section(results: Sequence[ClaimResult]) -> list[dict[str, Any]]:
+    """Return each reason why claims about references are undecided, with the ids of those claims."""
+    return [{"reason": reason, "claims": [row.id for row in rows]} for reason, rows in undecided_references(results)]

@@ -1,5 +1,5 @@
-// A long history from far away: how much happened when, and how much of it went wrong. From here one goes down to single
-// operations: the picture shows some of them, from a place that one chooses.
+// The overview of a long history: activity and errors over time. It selects the range of operations that the diagram
+// shows.
 
 const SHOWN = 120;
 const WHOLE_MAX = 600;
@@ -10,17 +10,17 @@ class Overview {
     this.model = model;
     this.picture = picture;
     this.chart = new Chart(model);
-    this.place = html("input", { type: "range", min: 0, "aria-label": "Where to look", oninput: () => this.look(+this.place.value) });
+    this.place = html("input", { type: "range", min: 0, "aria-label": "Position in the history", oninput: () => this.look(+this.place.value) });
     this.key = html("input", { type: "search", size: 10, oninput: () => this.filter() });
     const marked = model.operations.find((operation) => operation.marked);
     this.near = html("input", { type: "checkbox", onchange: () => this.filter() });
-    this.told = html("output");
+    this.status = html("output");
     const turn = (text, by) => html("button", { type: "button", onclick: () => this.look(+this.place.value + by) }, text);
     this.turns = html("div", { class: "zooms" }, turn("‹ earlier", -SHOWN), turn("later ›", SHOWN));
     place.prepend(
-      html("h2", {}, "The whole history"), this.chart.figure, this.place,
+      html("h2", {}, "Overview"), this.chart.figure, this.place,
       html("div", { class: "tools" }, this.turns,
-        html("label", {}, "Only key ", this.key), html("label", { hidden: !marked }, this.near, " only near the anomaly"), this.told),
+        html("label", {}, "Only key ", this.key), html("label", { hidden: !marked }, this.near, " only near the anomaly"), this.status),
       windowsOf(model, (step) => this.go(step)));
     this.chart.paper.addEventListener("click", (event) => this.go(this.stepAt(event)));
     this.home = () => {
@@ -41,7 +41,7 @@ class Overview {
     this.look(0);
   }
 
-  // Leave whatever was looked for, and see everything from this step on.
+  // Clears the filters and shows the operations from this step on.
   go(step) {
     this.key.value = "";
     this.near.checked = false;
@@ -58,13 +58,13 @@ class Overview {
     return times.findIndex((time) => time >= wanted);
   }
 
-  // Show the operations from this one on, and what was done to the system meanwhile.
+  // Shows a page of operations starting at this one, with the faults that overlap them.
   look(from) {
     const begin = Math.max(0, Math.min(from, this.chosen.length - 1));
     this.place.value = begin;
     const some = this.chosen.slice(begin, begin + SHOWN);
-    this.told.textContent = some.length ? `Operations ${counted(begin + 1)} to ${counted(begin + some.length)} of ${counted(this.chosen.length)}` : "There is no such key";
-    this.place.setAttribute("aria-valuetext", this.told.textContent);
+    this.status.textContent = some.length ? `Operations ${counted(begin + 1)} to ${counted(begin + some.length)} of ${counted(this.chosen.length)}` : "No operations on this key";
+    this.place.setAttribute("aria-valuetext", this.status.textContent);
     this.from = some[0]?.begin ?? 0;
     this.to = some.reduce((most, { begin, end }) => Math.max(most, begin, end), this.from);
     const { messages, notes, faults, phases } = this.model;
@@ -77,10 +77,10 @@ class Overview {
   }
 }
 
-// Without the marks around text that runs from right to left.
+// Strips the isolate marks around right-to-left text.
 const bare = (text) => text.replace(/[\u2068\u2069]/g, "");
 
-// The marked ones, each with some before and after it.
+// The marked operations, each with its neighbors.
 function nearMarked(operations) {
   const wanted = new Set();
   operations.forEach(({ marked }, at) => {
@@ -89,7 +89,8 @@ function nearMarked(operations) {
   return operations.filter((_, at) => wanted.has(at));
 }
 
-// A table of faults: how many operations began while each was in force, and which share of them did not end ok.
+// A table of faults, with the number of operations invoked during each and the shares that failed or were
+// indeterminate.
 function windowsOf(model, look) {
   const windows = model.faults.filter(({ begin, end }) => end > begin);
   const inside = new Array(model.last + 1).fill(false);
@@ -103,7 +104,7 @@ function windowsOf(model, look) {
   const rows = windows.map(({ begin, end, text }) => row(text, model.times ? `${secondsOf(model.times[begin])} to ${secondsOf(model.times[end])}` : `${timeOf(model, begin)} to ${model.event(end)}`,
     model.operations.filter((operation) => operation.begin >= begin && operation.begin <= end), begin));
   rows.unshift(row("no fault", "", model.operations.filter(({ begin }) => !inside[begin]), null));
-  const heads = ["While", "When", "Operations", "Failed", "Unknown"].map((text) => html("th", { scope: "col" }, text));
-  return html("div", { class: "windows", tabindex: 0, role: "region", "aria-label": "Errors while faults were in force" },
+  const heads = ["Fault", "When", "Operations", "Failed", "Indeterminate"].map((text) => html("th", { scope: "col" }, text));
+  return html("div", { class: "windows", tabindex: 0, role: "region", "aria-label": "Errors during faults" },
     html("table", {}, html("thead", {}, html("tr", {}, ...heads)), html("tbody", {}, ...rows)));
 }

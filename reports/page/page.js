@@ -1,4 +1,4 @@
-// The page: finds claims, shows a case when its address is asked for, and draws its picture then.
+// The entry point: filters the claims, opens the case named in the URL, and draws its diagram on first use.
 
 const title = document.title;
 
@@ -11,7 +11,7 @@ function open(article) {
   const overview = model.operations.length > WHOLE_MAX ? new Overview(model, place, picture) : null;
   if (!overview && hasChart(model)) place.before(html("section", {}, html("h2", {}, "Latency and rate"), new Chart(model).figure));
   if (!overview) picture.show([...model.operations, ...model.messages, ...model.notes, ...model.faults, ...model.phases]);
-  linkStory(article, model, (item) => {
+  linkExplanation(article, model, (item) => {
     if (!picture.has(item)) overview.home();
     picture.seek(item);
     picture.scroller.scrollIntoView({ block: "nearest" });
@@ -20,8 +20,8 @@ function open(article) {
   article.querySelectorAll("pre").forEach(offerCopy);
 }
 
-// What a story quotes leads to where it is drawn.
-function linkStory(article, model, show) {
+// Links each line that an explanation quotes to its item in the diagram.
+function linkExplanation(article, model, show) {
   const marked = [...model.operations, ...model.notes].filter(({ marked: isMarked }) => isMarked);
   const isQuoted = (text, item) => item.kind === "note"
     ? text.endsWith(`${model.lanes[item.lane]?.name} ${item.text}`)
@@ -59,11 +59,11 @@ function offerCopy(pre) {
   pre.before(button);
 }
 
-// Shows the rows that fit all that was asked for, and says how many they are and what hides the others.
+// Shows the rows that match all filters, with their count and the filters that hide the rest.
 class Finder {
   constructor(form) {
     this.form = form;
-    this.told = form.querySelector("output");
+    this.status = form.querySelector("output");
     this.claims = [...document.querySelectorAll(".chapter tbody")].map((body) => {
       const rows = [...body.rows];
       return { body, rows, heading: body.querySelector("th"), text: `${body.dataset.system} ${body.querySelector("th").textContent}` };
@@ -74,18 +74,18 @@ class Finder {
     this.find();
   }
 
-  // What was asked for, each with its name, how to say it, and which rows it lets through.
-  asked() {
+  // The active filters, each with its name, its label and its predicate.
+  activeFilters() {
     const wanted = Object.fromEntries(new FormData(this.form));
     const words = wanted.text.toLowerCase().split(/\s+/).filter(Boolean);
     return [
-      { name: "text", said: `the words “${wanted.text.trim()}”`, isOn: words.length > 0, fits: (row, text) => words.every((word) => `${text} ${row.textContent}`.toLowerCase().includes(word)) },
-      ...["verdict", "variant"].map((name) => ({ name, said: `the ${name} ${wanted[name]}`, isOn: !!wanted[name], fits: (row) => row.dataset[name] === wanted[name] })),
+      { name: "text", label: `the words “${wanted.text.trim()}”`, isOn: words.length > 0, fits: (row, text) => words.every((word) => `${text} ${row.textContent}`.toLowerCase().includes(word)) },
+      ...["verdict", "variant"].map((name) => ({ name, label: `the ${name} ${wanted[name]}`, isOn: !!wanted[name], fits: (row) => row.dataset[name] === wanted[name] })),
     ].filter(({ isOn }) => isOn);
   }
 
   find() {
-    const asked = this.asked();
+    const asked = this.activeFilters();
     let [count, all] = [0, 0];
     for (const { body, rows, heading, text } of this.claims) {
       const left = rows.filter((row) => asked.every(({ fits }) => fits(row, text)));
@@ -97,16 +97,16 @@ class Finder {
       all += rows.length;
     }
     for (const chapter of document.querySelectorAll(".chapter")) chapter.hidden = !chapter.querySelector("tbody:not([hidden])");
-    this.say(asked, count, all);
+    this.updateStatus(asked, count, all);
   }
 
-  say(asked, count, all) {
+  updateStatus(asked, count, all) {
     const rows = (number) => `${number} ${number === 1 ? "row" : "rows"}`;
-    if (!asked.length) return this.told.replaceChildren(rows(all));
-    const head = count ? `${count} of ${rows(all)}; the others are hidden by ` : `No row fits; all ${all} are hidden by `;
-    const reasons = asked.flatMap(({ name, said }, at) => [
-      at ? " and " : "", html("button", { type: "button", class: "link", title: "Do without it", onclick: () => this.drop(name) }, said)]);
-    this.told.replaceChildren(head, ...reasons, ". ", html("button", { type: "button", class: "link", onclick: () => this.reset() }, "Show all"));
+    if (!asked.length) return this.status.replaceChildren(rows(all));
+    const head = count ? `${count} of ${rows(all)}; the others are hidden by ` : `No row matches; all ${all} are hidden by `;
+    const reasons = asked.flatMap(({ name, label }, at) => [
+      at ? " and " : "", html("button", { type: "button", class: "link", title: "Remove this filter", onclick: () => this.drop(name) }, label)]);
+    this.status.replaceChildren(head, ...reasons, ". ", html("button", { type: "button", class: "link", onclick: () => this.reset() }, "Show all"));
   }
 
   drop(name) {

@@ -1,57 +1,57 @@
-// The picture of a run: lanes from top to bottom, time from left to right, and a slider that steps through it.
+// The diagram of a run: lanes from top to bottom, time from left to right, and a slider to step through it.
 
 class Picture {
   constructor(model, place) {
     this.model = model;
     this.zoom = 1;
-    this.isTrue = false;
+    this.isToScale = false;
     this.at = -1;
     this.names = svg("svg", { class: "names", "aria-hidden": "true" });
     this.paper = svg("svg", { class: "sheet", "aria-hidden": "true" });
     this.scroller = html("div", {
-      class: "scroller", tabindex: 0, role: "region", "aria-label": "Picture of the run. Arrow keys step through it; the table below says the same.",
+      class: "scroller", tabindex: 0, role: "region", "aria-label": "Diagram of the run. Use the arrow keys to step through it; the table below has the same content.",
       onkeydown: (event) => this.press(event), onscroll: () => this.follow(),
     }, this.paper);
     this.cursor = svg("path", { class: "cursor" });
     this.slider = html("input", { type: "range", min: -1, value: -1, "aria-label": "Step", oninput: () => this.select(+this.slider.value) });
-    this.told = html("output", { class: "step" });
+    this.status = html("output", { class: "step" });
     this.detail = html("div", { class: "detail" });
     this.card = html("div", { class: "card", hidden: true, "aria-hidden": "true" });
-    this.steps = html("details", { class: "steps", ontoggle: () => this.list() }, html("summary", {}, "Every step as a table"));
+    this.steps = html("details", { class: "steps", ontoggle: () => this.list() }, html("summary", {}, "All steps as a table"));
     const button = (text, name, act) => html("button", { type: "button", "aria-label": name, title: name, onclick: act }, text);
-    this.onward = button("anomaly ›", "Go on to what the anomaly is about", () => this.next(({ item }) => item.marked));
-    this.scale = html("button", { type: "button", "aria-pressed": "false", onclick: () => this.rescale() }, "true to scale");
+    this.onward = button("anomaly ›", "Go to the next step of the anomaly", () => this.next(({ item }) => item.marked));
+    this.scale = html("button", { type: "button", "aria-pressed": "false", onclick: () => this.rescale() }, "to scale");
     place.append(
       html("div", { class: "tools" },
         html("div", { class: "stepper" },
-          button("‹", "Step back", () => this.select(this.at - 1)), this.slider, button("›", "Step on", () => this.select(this.at + 1))),
+          button("‹", "Step back", () => this.select(this.at - 1)), this.slider, button("›", "Step forward", () => this.select(this.at + 1))),
         html("div", { class: "zooms" }, this.onward,
-          button("−", "Smaller", () => this.enlarge(1 / 1.4)), button("+", "Larger", () => this.enlarge(1.4)), this.scale)),
+          button("−", this.enlarge(1 / 1.4)), button("+", "Larger" => "Zoom out", () => this.enlarge(1 / 1.4)), button("+", "Zoom in" => this.enlarge(1 / 1.4)), button("+", "Larger", () => this.enlarge(1.4)), this.scale)),
       html("div", { class: "frame" }, this.names, this.scroller),
-      html("div", { class: "below" }, this.told, this.detail), this.steps, this.card);
+      html("div", { class: "below" }, this.status, this.detail), this.steps, this.card);
     this.paper.addEventListener("pointermove", (event) => this.hover(event));
     this.paper.addEventListener("pointerleave", () => (this.card.hidden = true));
     this.paper.addEventListener("click", (event) => this.choose(event));
     new ResizeObserver(() => this.width !== this.scroller.clientWidth && this.draw()).observe(this.scroller);
   }
 
-  // Show these items, from the beginning.
+  // Shows these items, and resets the slider.
   show(items) {
     this.items = [...items].sort((one, other) => one.begin - other.begin);
-    this.happenings = this.items
+    this.events = this.items
       .flatMap((item) => [{ step: item.begin, item, ends: false }, ...(item.end > item.begin ? [{ step: item.end, item, ends: true }] : [])])
       .sort((one, other) => one.step - other.step);
     this.at = -1;
-    this.slider.max = this.happenings.length - 1;
+    this.slider.max = this.events.length - 1;
     this.slider.value = -1;
     this.onward.hidden = !this.items.some(({ marked }) => marked);
     this.sheet = null;
-    this.say();
+    this.updateStatus();
     this.list();
     this.draw();
   }
 
-  // Nothing is drawn before there is a place for it; then the anomaly comes into sight.
+  // Draws once the element has a width, and scrolls to the anomaly the first time.
   draw() {
     this.width = this.scroller.clientWidth;
     if (!this.items?.length || !this.width) return;
@@ -72,13 +72,13 @@ class Picture {
       this.paper.append(points);
     }
     this.paper.prepend(this.cursor);
-    this.paper.classList.toggle("many", this.items.length > MANY);
+    this.paper.classList.toggle("many", this.items.length > DENSE_ITEMS_MIN);
     this.dim();
-    if (isNew) this.begin(this.happenings.filter(({ item }) => item.marked));
+    if (isNew) this.begin(this.events.filter(({ item }) => item.marked));
     this.follow();
   }
 
-  // The anomaly from its first step on, as much of it as there is room for.
+  // Scrolls to the first step of the anomaly if its last step is out of view.
   begin(marked) {
     if (marked.length && this.sheet.x(marked.at(-1).step) > this.width) this.scroller.scrollLeft = this.sheet.x(marked[0].step) - 60;
   }
@@ -87,7 +87,7 @@ class Picture {
     for (const [{ kind, end }, shape] of this.drawn) if (kind === "operation" || (kind === "fault" && end >= 0)) follow(shape, this.scroller.scrollLeft);
   }
 
-  // --- looking closer
+  // --- zooming and selection
 
   enlarge(factor) {
     const middle = (this.scroller.scrollLeft + this.width / 2) / this.sheet.width;
@@ -97,8 +97,8 @@ class Picture {
   }
 
   rescale() {
-    this.isTrue = !this.isTrue;
-    this.scale.setAttribute("aria-pressed", this.isTrue);
+    this.isToScale = !this.isToScale;
+    this.scale.setAttribute("aria-pressed", this.isToScale);
     this.draw();
     this.reveal();
   }
@@ -106,7 +106,7 @@ class Picture {
   press(event) {
     const act = {
       ArrowRight: () => this.select(this.at + 1), ArrowLeft: () => this.select(this.at - 1),
-      Home: () => this.select(0), End: () => this.select(this.happenings.length - 1),
+      Home: () => this.select(0), End: () => this.select(this.events.length - 1),
       "+": () => this.enlarge(1.4), "-": () => this.enlarge(1 / 1.4), Escape: () => this.select(-1),
     }[event.key];
     if (!act || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -134,28 +134,28 @@ class Picture {
   }
 
   seek(item) {
-    this.select(this.happenings.findIndex((happening) => happening.item === item));
+    this.select(this.events.findIndex((entry) => entry.item === item));
   }
 
   // --- stepping through
 
-  // The next happening like that, round and round.
+  // Selects the next matching step, wrapping around.
   next(isWanted) {
-    const after = this.happenings.findIndex((happening, at) => at > this.at && isWanted(happening));
-    this.select(after < 0 ? this.happenings.findIndex(isWanted) : after);
+    const after = this.events.findIndex((entry, at) => at > this.at && isWanted(entry));
+    this.select(after < 0 ? this.events.findIndex(isWanted) : after);
   }
 
   select(at) {
-    this.at = Math.max(-1, Math.min(at, this.happenings.length - 1));
+    this.at = Math.max(-1, Math.min(at, this.events.length - 1));
     this.slider.value = this.at;
     this.dim();
     this.reveal();
-    this.say();
+    this.updateStatus();
   }
 
-  // What has not happened yet is pale; what happens now stands out.
+  // Dims later items and highlights the current one.
   dim() {
-    const now = this.happenings[this.at];
+    const now = this.events[this.at];
     this.cursor.setAttribute("d", now && this.sheet ? `M${this.sheet.x(now.step)} ${AXIS - 8}V${this.sheet.height}` : "");
     for (const [item, element] of this.drawn || []) {
       element.classList.toggle("later", !!now && item.begin > now.step);
@@ -163,55 +163,55 @@ class Picture {
     }
   }
 
-  reveal(now = this.happenings[this.at]) {
+  reveal(now = this.events[this.at]) {
     if (!now || !this.sheet) return;
     const x = this.sheet.x(now.step);
     const { scrollLeft } = this.scroller;
     if (x < scrollLeft + 40 || x > scrollLeft + this.width - 80) this.scroller.scrollLeft = x - this.width / 3;
   }
 
-  // The same as the picture, for those who read it; with keys, the slider leads to each step.
+  // The diagram as a table, for screen readers. Keyboard users reach each step with the slider.
   list() {
-    if (!this.steps.open || !this.happenings) return;
-    const rows = this.happenings.map((happening, at) => html("tr", {},
+    if (!this.steps.open || !this.events) return;
+    const rows = this.events.map((entry, at) => html("tr", {},
       html("td", {}, html("button", { type: "button", class: "link", tabindex: -1, onclick: () => this.select(at) }, `${at + 1}`)),
-      html("td", {}, timeOf(this.model, happening.step)), html("td", {}, sayOf(this.model, happening))));
+      html("td", {}, timeOf(this.model, entry.step)), html("td", {}, describeStep(this.model, entry))));
     const heads = ["Step", "When", "What"].map((text) => html("th", { scope: "col" }, text));
     this.steps.querySelector("div")?.remove();
-    this.steps.append(html("div", { tabindex: 0, role: "region", "aria-label": "Every step" },
+    this.steps.append(html("div", { tabindex: 0, role: "region", "aria-label": "All steps" },
       html("table", {}, html("thead", {}, html("tr", {}, ...heads)), html("tbody", {}, ...rows))));
   }
 
-  say() {
-    const now = this.happenings[this.at];
-    const place = `Step ${this.at + 1} of ${this.happenings.length}`;
-    this.told.textContent = now ? `${place}, ${timeOf(this.model, now.step)}: ${sayOf(this.model, now)}` : `${this.happenings.length} steps. Move the slider, or click on anything.`;
+  updateStatus() {
+    const now = this.events[this.at];
+    const place = `Step ${this.at + 1} of ${this.events.length}`;
+    this.status.textContent = now ? `${place}, ${timeOf(this.model, now.step)}: ${describeStep(this.model, now)}` : `${this.events.length} steps. Move the slider, or click an item.`;
     this.slider.setAttribute("aria-valuetext", now ? place : "Before the first step");
     this.detail.replaceChildren(...(now ? factsOf(this.model, now.item).slice(1) : [legend(this.items)]));
   }
 }
 
-// The heading and the facts of an item.
+// The heading and details of an item, as elements.
 function factsOf(model, item) {
-  const [heading, facts] = tellOf(model, item);
+  const [heading, facts] = detailsOf(model, item);
   const rows = Object.entries(facts).flatMap(([name, value]) => [html("dt", {}, name), html("dd", {}, value)]);
   return [html("strong", {}, heading), html("dl", {}, ...rows)];
 }
 
-// What the shapes mean, of those that are there.
+// The legend of the shapes that occur.
 function legend(items) {
   const has = (kind, test = () => true) => items.some((item) => item.kind === kind && test(item));
   const sample = (shape) => svg("svg", { width: 44, height: 26, "aria-hidden": "true" }, shape);
   const operation = (more) => barOf({ outcome: "ok", end: 1, ...more }, "", 2, 42, 13);
   const shapes = [
     [has("operation", ({ marked }) => marked), operation({ marked: true }), "an operation of the anomaly"],
-    [has("operation", ({ end, outcome }) => end < 0 || outcome === "info"), operation({ end: -1 }), "nobody knows how it ended"],
-    [has("operation", ({ isStuck }) => isStuck), svg("g", { class: "order" }, svg("path", { d: "M10 13H34" }), ...numbered(10, 13, 1), ...numbered(34, 13, 2)), "an order that explains the answers"],
-    [has("operation", ({ isStuck }) => isStuck), svg("g", { class: "order" }, ...barred(22, 13)), "an answer that no order allows"],
+    [has("operation", ({ end, outcome }) => end < 0 || outcome === "info"), operation({ end: -1 }), "indeterminate outcome"],
+    [has("operation", ({ isStuck }) => isStuck), svg("g", { class: "order" }, svg("path", { d: "M10 13H34" }), ...numbered(10, 13, 1), ...numbered(34, 13, 2)), "an order that explains the results"],
+    [has("operation", ({ isStuck }) => isStuck), svg("g", { class: "order" }, ...barred(22, 13)), "a result that no order allows"],
     [has("message"), arrowOf({ end: 1 }, 4, 40, 5, 21), "a message"],
-    [has("message", ({ end }) => end < 0), arrowOf({ end: -1 }, 4, 40, 2, 24), "one that did not arrive"],
-    [has("note", ({ marked }) => marked), pointOf({ type: "", marked: true }, null, 22, 0, 13), "what the anomaly is about"],
-    [has("note"), pointOf({ type: "" }, null, 22, 0, 13), "what a node noted"],
+    [has("message", ({ end }) => end < 0), arrowOf({ end: -1 }, 4, 40, 2, 24), "a lost message"],
+    [has("note", ({ marked }) => marked), pointOf({ type: "", marked: true }, null, 22, 0, 13), "a node event of the anomaly"],
+    [has("note"), pointOf({ type: "" }, null, 22, 0, 13), "a node event"],
   ];
   return html("ul", { class: "legend" }, ...shapes.filter(([is]) => is).map(([, shape, text]) => html("li", {}, sample(shape), text)));
 }

@@ -1,4 +1,4 @@
-// The shapes of a picture, as SVG.
+// The SVG shapes of a diagram.
 
 const AXIS = 36;
 const STRIP = 22;
@@ -23,7 +23,7 @@ function html(name, attributes = {}, ...children) {
   return element;
 }
 
-// An operation as a bar; one that nobody answered stays open on the right.
+// An operation as a bar. An indeterminate one is open on the right.
 function barOf(item, label, left, right, y) {
   const isOpen = item.end < 0 || item.outcome === "info";
   const width = Math.max(3, right - left - 2);
@@ -37,7 +37,7 @@ function barOf(item, label, left, right, y) {
     svg("path", { class: "bar", d: outline }), text);
 }
 
-// A message as an arrow; a lost one ends on its way, with a cross.
+// A message as an arrow. A lost one ends midway with a cross.
 function arrowOf(item, left, right, from, to) {
   const arrives = item.end >= 0;
   const [x, y] = arrives ? [right, to] : [left + 18, from + (to - from) * 0.45];
@@ -50,7 +50,7 @@ function arrowOf(item, left, right, from, to) {
   return svg("g", { class: `message${arrives ? "" : " lost"}` }, svg("path", { class: "near", d: line }), svg("path", { d: line }), tip);
 }
 
-// The name of a message, beside its arrow at the first place where it covers no other.
+// The name of a message, at the first position along its arrow that overlaps no other label.
 function nameOf(item, left, right, from, to, room) {
   const width = lengthOf(item.type) * LETTER;
   const reach = item.end >= 0 ? 1 : 0.45;
@@ -61,8 +61,8 @@ function nameOf(item, left, right, from, to, room) {
   return null;
 }
 
-// Where texts stand already; each cell of a coarse grid knows those that touch it.
-class Room {
+// The occupied label areas, indexed by a coarse grid.
+class LabelGrid {
   constructor() {
     this.cells = new Map();
   }
@@ -78,8 +78,8 @@ class Room {
   }
 }
 
-// An order that explains the answers of operations, up to the one that it does not allow: the line, which goes behind the
-// operations, and the points on them.
+// A partial linearization up to the operation that cannot extend it: the line, drawn behind the operations, and its
+// points.
 function orderOf(points) {
   const line = (some) => `M${some.map(({ x, y }) => `${x} ${y}`).join("L")}`;
   const last = points.at(-1);
@@ -92,7 +92,7 @@ function orderOf(points) {
 const numbered = (x, y, number) => [svg("circle", { cx: x, cy: y, r: 7 }), svg("text", { x, y: y + 4, "text-anchor": "middle" }, `${number}`)];
 const barred = (x, y) => [svg("circle", { class: "stuck", cx: x, cy: y, r: 7 }), svg("path", { class: "stuck", d: `M${x - 4} ${y - 4}L${x + 4} ${y + 4}M${x + 4} ${y - 4}L${x - 4} ${y + 4}` })];
 
-// A note as a point on the line of its node; what matters is said beside it. After a crash the line is broken until `back`.
+// A note as a point on its node's line, with an optional label. After a crash the line is dashed until `back`.
 function pointOf(item, label, x, back, y) {
   const group = svg("g", { class: `note${item.type === "crash" ? " crash" : ""}${item.marked ? " marked" : ""}` }, svg("circle", { class: "near", cx: x, cy: y, r: 8 }));
   if (back > x) group.prepend(...["gone", "dead"].map((name) => svg("path", { class: name, d: `M${x} ${y}H${back}` })));
@@ -103,7 +103,7 @@ function pointOf(item, label, x, back, y) {
   return group;
 }
 
-// A fault as a band over whom it hit, with its name above.
+// A fault as a band over the affected lanes, with its name above.
 function bandOf(item, left, right, row, sheet) {
   const top = AXIS + row * STRIP;
   const hit = item.lanes.length ? item.lanes.map((lane) => [sheet.y(lane) - sheet.tall / 2, sheet.tall]) : [[top + STRIP, sheet.height - top - STRIP]];

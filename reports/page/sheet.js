@@ -1,14 +1,14 @@
-// What is drawn for some items at a given width: every shape in its place.
+// Lays out the shapes of a set of items at a given width.
 
-const MANY = 500;
+const DENSE_ITEMS_MIN = 500;
 const DEPTH = ["fault", "message", "operation", "note"];
 
 class Sheet {
   constructor(model, items, view) {
     this.model = model;
     this.items = items;
-    this.cries = criesOf(model, items);
-    this.axis = axisOf(model, items, this.cries, view);
+    this.labelGroups = labelGroupsOf(model, items);
+    this.axis = axisOf(model, items, this.labelGroups, view);
     this.lanes = [...new Set(items.flatMap(lanesOf))].filter((lane) => lane >= 0).sort((one, other) => one - other);
     this.faults = this.strips();
     this.tall = this.lanes.length > 9 ? LOW : LANE;
@@ -25,7 +25,7 @@ class Sheet {
     return this.top + (this.lanes.indexOf(lane) + 0.5) * this.tall;
   }
 
-  // The row above the lanes in which each fault is named.
+  // Assigns each fault's label a row above the lanes.
   strips() {
     const faults = this.items.filter(({ kind }) => kind === "fault");
     const rows = packed(faults.map((fault) => {
@@ -35,7 +35,7 @@ class Sheet {
     return new Map(faults.map((fault, at) => [fault, rows[at]]));
   }
 
-  // From where to where an item is drawn; what nobody ended goes on to the next beside it, or to the edge.
+  // The horizontal extent of an item. A pending operation extends to the next in its lane, or to the edge.
   extent(item, next) {
     const left = this.x(item.begin);
     if (item.end > item.begin) return [left, this.x(item.end)];
@@ -48,7 +48,7 @@ class Sheet {
     const next = this.followers();
     const absences = this.absences();
     const labels = this.labels();
-    const room = new Room();
+    const room = new LabelGrid();
     for (const [note, text] of labels) room.take(this.x(note.begin), this.y(note.lane) + 8, lengthOf(text) * LETTER, 14);
     const drawn = this.items.map((item) => {
       const [left, right] = this.extent(item, next.get(item));
@@ -69,7 +69,7 @@ class Sheet {
     return arrow;
   }
 
-  // The order that a verdict tells, as a line from operation to operation; each has its point while it was open.
+  // The verdict's partial linearization, as a line through one point within each operation.
   order() {
     const some = this.items.filter(({ place }) => place).sort((one, other) => one.place - other.place);
     if (!some.length || !some.at(-1).isStuck || some[0].place !== 1 || some.at(-1).place !== some.length) return [];
@@ -91,14 +91,14 @@ class Sheet {
     return this.model.lanes[lane].isNode ? this.y(lane) : this.y(lane) + Math.sign(this.y(other) - this.y(lane)) * (BAR / 2);
   }
 
-  // What is said beside notes, as far as there is room until the next.
+  // The labels of notes, shortened to fit before the next one.
   labels() {
     const labels = new Map();
     const last = new Map();
-    for (const note of this.cries.keys()) {
+    for (const note of this.labelGroups.keys()) {
       const before = last.get(note.lane);
       if (before) labels.set(before, shortened(labels.get(before), Math.floor((this.x(note.begin) - this.x(before.begin)) / LETTER)));
-      labels.set(note, cry(this.cries.get(note)));
+      labels.set(note, labelOf(this.labelGroups.get(note)));
       last.set(note.lane, note);
     }
     return labels;
@@ -116,7 +116,7 @@ class Sheet {
     return next;
   }
 
-  // How far each crash reaches: until the node starts again, or for ever.
+  // The end of each node's downtime: its restart, or the edge.
   absences() {
     const down = new Map();
     const until = new Map();
@@ -130,7 +130,7 @@ class Sheet {
     return until;
   }
 
-  // What stands behind everything: times, phases, and a line for each lane.
+  // The background: time ticks, phases and a line for each lane.
   lines() {
     const times = [];
     let free = 0;
@@ -152,7 +152,7 @@ class Sheet {
     return [...times, ...phases, ...lanes];
   }
 
-  // Where phases begin; those that follow at once are named together.
+  // The starts of phases. Phases that are too close share a label.
   phases() {
     const found = [];
     for (const { begin, text } of this.items.filter(({ kind }) => kind === "phase")) {
@@ -169,7 +169,7 @@ class Sheet {
   }
 }
 
-// The name of a long bar stays in sight while it is scrolled by.
+// Keeps the label of a long bar in view while scrolling.
 function follow(shape, from) {
   const [bar, text] = [shape.querySelector(".bar"), shape.querySelector("text")];
   if (!bar || !text?.textContent) return;

@@ -1,4 +1,4 @@
-"""The steps of a picture, and its lanes: one for each client through all its lives, one for each node."""
+"""The steps and lanes of a diagram. Each client, across its incarnations, and each node has one lane."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from ...histories.real_time import real_time_places
 from ...histories.trace import Note, Trace
 
 LANES_MAX = 30
-"""So many processes have a lane each, however little they do."""
+"""Maximum number of processes that get a lane each. Beyond it, lanes are reused."""
 
 EXACT_MAX = 2**53
-"""Up to here a browser's numbers are exact; times beyond it are those of a wall clock, and counted from the first."""
+"""The largest exact integer in JavaScript. Larger times are wall-clock times, and are shown relative to the first."""
 
 
 class PageSteps:
-    """Every event of a history and every note of a trace, in the order in which they happened.
+    """The events of a history and the notes of a trace, merged in order of occurrence.
 
     Attributes:
-        of_row: the step of each event, by its row in the history.
-        notes: the notes with their steps; timers are left out.
-        index: by step, the index of the event; -1 for a note.
-        times: by step, nanoseconds that never go back; None where an event has no time.
+        of_row: The step of each event, by its row in the history.
+        notes: The notes with their steps, except timers.
+        index: The event index of each step; -1 for a note.
+        times: The time of each step in nanoseconds, non-decreasing. None if an event has no time.
     """
 
     def __init__(self, history: History, trace: Trace) -> None:
@@ -62,10 +62,10 @@ def _rows_in_order(history: History) -> npt.NDArray[np.int64]:
 
 
 def _notes_before(history: History, notes: Sequence[Note], nodes: set[str]) -> list[int]:
-    """For each event, how many notes come before it.
+    """Return, for each event, the number of notes that precede it.
 
-    Of the same instant, what a client sends comes after its events, and whatever else happened comes before them: so a
-    request follows its invocation, and an answer precedes the completion.
+    At the same instant, a client's sends follow its events and all other notes precede them. A request thus follows its
+    invocation, and a response precedes the completion.
     """
     found, at = [], 0
     for time in history.columns.time.tolist():
@@ -78,12 +78,12 @@ def _notes_before(history: History, notes: Sequence[Note], nodes: set[str]) -> l
 
 
 class Lanes:
-    """Who stands where, from the top: clients, whoever stands between, then nodes.
+    """The lanes from top to bottom: clients, then intermediaries, then nodes.
 
     Attributes:
-        names: of the lanes.
-        nodes: how many of them, at the end, are nodes.
-        of_operation: by operation, in the order of `History.pairing`.
+        names: The names of the lanes.
+        nodes: The number of lanes at the end that are nodes.
+        of_operation: The lane of each operation, in the order of `History.pairing`.
     """
 
     def __init__(self, history: History, trace: Trace) -> None:
@@ -99,27 +99,28 @@ class Lanes:
         self._place = {name: lane for lane, name in enumerate(self.names)}
 
     def of(self, address: str) -> int:
-        """The lane of a node, or of a client in any of its lives; -1 when nothing was ever heard of it."""
+        """Return the lane of a node, or of any incarnation of a client; -1 for an unknown address."""
         return self._place.get(address, self._place.get(_client(address), ABSENT))
 
 
 def _client(address: str) -> str:
-    """`c3` for `c3.2`, which is the address of its second life."""
+    """Strip the incarnation from an address: `c3.2` becomes `c3`."""
     return address.partition(".")[0]
 
 
 def _sessions(history: History) -> Iterator[tuple[int, str]]:
-    """The session of each operation, and how the network calls it."""
+    """Yield the session of each operation and its network address."""
     columns = history.columns
     for code in columns.session[history.pairing.invocation].tolist():
         yield code, f"c{columns.sessions[code]}"
 
 
 def _processes(history: History) -> Iterator[tuple[int, str]]:
-    """The lane and its name for each operation where only processes are known.
+    """Yield the lane and its name for each operation of a history without a trace.
 
-    The lives of a session share a lane. Without sessions, a process that an `info` has ended leaves its lane to a new one; and
-    where there are many, so does each that does no more.
+    The processes of a session share a lane. Without sessions, a process that ends with `info` frees its lane, and so
+    does
+    every finished process if there are more than `LANES_MAX`.
     """
     columns, pairing = history.columns, history.pairing
     begins, ends = pairing.invocation, pairing.completion

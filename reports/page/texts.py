@@ -1,4 +1,4 @@
-"""Text of others in a page: what cannot be seen is spelt out, and what runs from right to left does so without moving its neighbours."""
+"""Escaping of untrusted text for the HTML report: shows invisible characters and isolates right-to-left text."""
 
 from __future__ import annotations
 
@@ -11,25 +11,25 @@ from ..words import plain
 
 _LETTERS: Final = "\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\U00010800-\U00010fff\U0001e800-\U0001efff"
 _FROM_THE_RIGHT: Final = re.compile(f"[{_LETTERS}](?:[{_LETTERS} ]*[{_LETTERS}])?")
-"""Letters that are written from right to left, with the spaces between them."""
+"""A run of right-to-left letters, including the spaces between them."""
 
 ISOLATED: Final = "\u2068{}\u2069"
-"""Unicode's marks around text with a direction of its own."""
+"""The Unicode isolate marks around text that has its own direction."""
 
 
 def visible(text: str) -> str:
-    """The text as a reader is to see it, for wherever there is no markup."""
+    """Return text that is safe to display where no markup is possible."""
     if text.isascii() and text.isprintable():
         return text
     return _FROM_THE_RIGHT.sub(lambda found: ISOLATED.format(found[0]), plain(text))
 
 
 def finalized(value: Any) -> Any:
-    """What a template is about to write: texts as they are to be seen, and whatever is markup already as it is."""
+    """Apply `visible` to a template value, unless it is already markup."""
     return visible(value) if isinstance(value, str) and not isinstance(value, Markup) else value
 
 
 def exact(text: str) -> Markup:
-    """The text as it is to be copied, with nothing added that is not seen."""
+    """Return markup for text to be copied, adding no invisible characters."""
     lines = (escape(plain(line)) for line in text.split("\n"))
     return Markup("\n").join(Markup(_FROM_THE_RIGHT.sub(r"<bdi>\g<0></bdi>", str(line))) for line in lines)  # noqa: S704 - escaped

@@ -1,4 +1,4 @@
-"""Puts the report together: a template, its style and its scripts, and what is to be shown."""
+"""Assembly of the HTML report from the template, the style sheet, the scripts and the data."""
 
 from __future__ import annotations
 
@@ -13,10 +13,11 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ..exhibit import Exhibit
+from ..partitions import CAPTION, partition_rows
 from ..words import SIGNS, tally
 from .cases import Case, cases_of
 from .claims import chapters_of
-from .opening import doubts_of, failures_of, headline, variants_of
+from .opening import finding_sections, headline, undecided_section, variant_legend
 from .texts import exact, finalized
 
 HERE: Final = Path(__file__).parent
@@ -31,24 +32,24 @@ SCRIPTS: Final = (
     "graph.js",
     "page.js",
 )
-"""The scripts in the order in which they stand in the page, as one: each uses only what is said before it."""
+"""The scripts, which are concatenated in this order. Each uses only definitions from earlier ones."""
 
 
-def report_on_claims(results: Sequence[ClaimResult], exhibits: Sequence[Exhibit]) -> bytes:
-    """The report on a verification: its rows, and the runs that they rest on."""
-    said = {row.id: row for row in results}
+def report_on_claims(results: Sequence[ClaimResult], inputs: Sequence[Exhibit]) -> bytes:
+    """Return the report of `upheld verify`: its results and their shrunk runs."""
+    claims_by_id = {row.id: row for row in results}
     replays = {each.history: each.replay for row in results for each in row.failures if each.history and each.replay}
-    return _page(headline(results), cases_of(exhibits, said, replays), results)
+    return _page(headline(results), cases_of(inputs, claims_by_id, replays), results)
 
 
-def report_on(exhibits: Sequence[Exhibit], claims: Mapping[str, Claim] | None = None) -> bytes:
-    """The report on runs and histories.
+def report_on(inputs: Sequence[Exhibit], claims: Mapping[str, Claim] | None = None) -> bytes:
+    """Return a report on runs and histories.
 
     Args:
-        exhibits: what to show.
-        claims: those that runs may have been judged by, by id, so that they can be quoted.
+        inputs: The histories to show.
+        claims: The claims that their verdicts may refer to, by id, for quoting their statements.
     """
-    cases = cases_of(exhibits, claims or {}, {})
+    cases = cases_of(inputs, claims or {}, {})
     title = cases[0].title if len(cases) == 1 else f"{len(cases)} histories"
     return _page(title, cases, ())
 
@@ -69,10 +70,12 @@ def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult]) -> 
         title=title,
         summary=tally(case.word for case in cases),
         cases=cases,
-        failures=failures_of(results, anchors),
-        doubts=doubts_of(results),
+        sections=finding_sections(results, anchors),
+        undecided=undecided_section(results),
+        partition_caption=CAPTION,
+        partitions=partition_rows(results),
         chapters=chapters_of(results, anchors),
-        variants=variants_of(results),
+        variants=variant_legend(results),
         signs=SIGNS,
         style=(HERE / "style.css").read_text(encoding="utf-8"),
         script="\n".join((HERE / name).read_text(encoding="utf-8") for name in SCRIPTS),
@@ -81,5 +84,5 @@ def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult]) -> 
 
 
 def _fingerprint(text: str) -> str:
-    """What a browser must find in place of a script or a style, so that it runs no other."""
+    """Return the Content-Security-Policy hash that allows exactly this script or style sheet."""
     return f"sha256-{b64encode(sha256(text.encode()).digest()).decode()}"

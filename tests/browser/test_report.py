@@ -40,7 +40,7 @@ def one(browser: webdriver.Chrome, selector: str) -> Any:
 @pytest.mark.parametrize("width", [1280, 400])
 def test_a_click_on_a_failure_tells_its_story_and_draws_its_run(width: int, visit: Visit, claims: Path) -> None:
     browser = visit(claims, width=width)
-    assert "References break 1 of 1 claim" in one(browser, "h1").text
+    assert "References violate 1 of 1 claim" in one(browser, "h1").text
     one(browser, ".failures a").click()
     assert "was acknowledged, and n3 has lost it" in one(browser, ".story").text
     assert one(browser, ".sheet .operation")
@@ -48,7 +48,7 @@ def test_a_click_on_a_failure_tells_its_story_and_draws_its_run(width: int, visi
     assert one(browser, ".sheet .note.crash")
     assert "upheld replay" in one(browser, ".replay pre").text
     one(browser, ".back").click()
-    assert "References break 1 of 1 claim" in one(browser, "h1").text
+    assert "References violate 1 of 1 claim" in one(browser, "h1").text
 
 
 def test_the_anomaly_is_in_sight_when_a_run_is_opened_by_its_address(visit: Visit, claims: Path) -> None:
@@ -130,7 +130,7 @@ def test_a_filter_shows_what_it_says_and_says_what_it_hides(width: int, visit: V
     assert told.text == "1 of 2 rows; the others are hidden by the variant as-written. Show all"
     assert ["bank.all_or_none" in row for row in left()] == [True]
     one(browser, "input[type=search]").send_keys("raft")
-    assert told.text.startswith("No row fits; all 2 are hidden by the words “raft” and the variant as-written.")
+    assert told.text.startswith("No row matches; all 2 are hidden by the words “raft” and the variant as-written.")
     assert left() == []
     told.find_elements(By.TAG_NAME, "button")[1].click()
     assert ["raft.durable" in row for row in left()] == [True]
@@ -157,7 +157,7 @@ def test_an_order_leads_through_the_operations_to_the_one_that_fits_nowhere(visi
 
 def test_latency_and_rate_are_drawn_with_bands_where_faults_were_in_force(visit: Visit, long: Path) -> None:
     browser = visit(long)
-    told = "5,001 operations in 49.99 s. Half of the answers took at most 5 ns, 95 % at most 5 ns, the slowest 5 ns."
+    told = "5,001 operations in 49.99 s. Latency: median 5 ns, 95th percentile 5 ns, maximum 5 ns."
     assert one(browser, ".over-time figcaption").text == told
     assert one(browser, ".chart .dots.ok")
     assert one(browser, ".chart .bandname").text == "partition n1 | n2"

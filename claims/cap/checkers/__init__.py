@@ -1,1 +1,1 @@
-"""Checkers that the claims about CAP alone need."""
+"""Checkers that only the CAP claims use."""

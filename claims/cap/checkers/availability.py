@@ -1,8 +1,9 @@
-"""The C and the A of CAP, measured: who was answered, on which side of which partition, and how soon.
+"""Checkers for the availability and consistency of CAP.
 
-Available is Gilbert and Lynch's word ("Brewer's conjecture and the feasibility of consistent, available, partition-tolerant
-web services", 2002, section 2.2): every request that a node receives which does not fail is answered. A finite record needs
-a bound for that. An answer is `ok`: a refusal that depends on the state is one, "not the leader" is none.
+Availability is defined as in Gilbert and Lynch, "Brewer's conjecture and the feasibility of consistent, available,
+partition-tolerant web services" (2002), section 2.2: every request received by a non-failing node gets a response. A
+finite history needs a time bound for this. Only `ok` counts as a response. That includes a rejection that depends on
+the state, such as insufficient funds, but not "not the leader".
 """
 
 from __future__ import annotations
@@ -14,28 +15,29 @@ from typing import Any, Final, Literal, TypeAlias
 from ....checkers.assess import check_linearizability
 from ....checkers.runs.answered import Answered, NodeRequest, answered
 from ....checkers.runs.notes import milliseconds
-from ....checkers.runs.timeline import FOR_EVER
+from ....checkers.runs.timeline import FOR_EVER, Partition
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from ....histories.event import Kind
 from ....histories.evidence import Evidence
 from ....histories.history import History
 from ....specs.model import Model
 
-RULE: Final = "Every request to a node that is up is answered within the bound, whatever the network does."
+RULE: Final = "Availability requires every request for a live node to succeed within the bound."
 
 
 @dataclass(frozen=True, kw_only=True)
 class Availability:
-    """Every request to a node that is up is answered ok within the bound.
+    """Checks that every request for a live node completes with `ok` within a time bound.
 
-    An operation is a request to the node that it names; what names none, or has no time, is left aside. A request to a node
-    that crashes, pauses or is forsaken while it waits owes nothing unless it is answered. When a client gave up before the
-    bound with an unknown outcome, or the record ended, nobody knows. Times count as they stand, a known error of clocks too.
+    An operation is a request for the node that it names. Operations without a node or a time are ignored, as are
+    unanswered requests whose node crashes or pauses in the meantime. The verdict is undecided if a client times out, or
+    the
+    history ends, before the bound. Times are taken as recorded, even if the clock error is known.
 
     Attributes:
-        bound_ns: how long an answer may take.
-        partitioned: whether only requests count that were made while a partition acted.
-        nodes: all nodes; by default those that the history names.
+        bound_ns: The maximum response time.
+        partitioned: Whether to check only requests made during a partition.
+        nodes: All nodes; by default those that the history names.
     """
 
     bound_ns: int
@@ -43,75 +45,71 @@ class Availability:
     nodes: tuple[str, ...] = ()
 
     def check(self, history: History, /) -> Verdict:
-        """The verdict; the same for the same history, everywhere."""
+        """Return the verdict on a history."""
         if history.header.clocks > 1 and history.header.clock_error_ns is None:
             reason = (
-                "not applicable: the times come from several clocks of unknown error, so nobody knows which partition "
-                "acted when. Say in the header how far the clocks may be apart (clock_error_ns)"
+                "not applicable: the times come from several clocks with unknown error, so requests cannot be matched "
+                "to partitions; set clock_error_ns in the header"
             )
             return undecided_on(history, reason, checker="availability")
         return self.verdict(answered(history, bound_ns=self.bound_ns, nodes=self.nodes))
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict on what clients saw."""
+        """Return the verdict on the history of a run."""
         return self.check(evidence.history)
 
     def verdict(self, table: Answered) -> Verdict:
-        """The verdict on who was answered; of those who were not, the one that shows most: silence before refusal."""
+        """Return the verdict on classified requests. A missing response is reported before an error or a late one."""
         counted = [each for each in table.requests if each.cut is not None or not self.partitioned]
-        about: dict[str, Any] = {
+        details: dict[str, Any] = {
             "checker": "availability",
-            "method": "times of answers",
+            "method": "response times",
             "operations": len(counted),
             "evidence": {"bound_ns": self.bound_ns, "rows": [row.to_json() for row in table.rows]},
-            "notes": (f"{table.unplaced} operations name no node or no time",) if table.unplaced else (),
+            "notes": (f"{table.unplaced} operations have no node or no time",) if table.unplaced else (),
         }
         for fate in ("unanswered", "refused", "late"):
             denied = next((request for request in counted if request.fate == fate), None)
             if denied is not None:
-                return Refuted(self._denied(denied, table), **about)
+                return Refuted(self._denied(denied, table), **details)
         open_ended = [request for request in counted if request.fate in {"given-up", "not-due"}]
         if open_ended:
             first = open_ended[0]
-            why = "its client gave up" if first.fate == "given-up" else "the record ended"
-            many = f"{len(open_ended)} requests were" if len(open_ended) > 1 else "1 request was"
+            why = "the client timed out" if first.fate == "given-up" else "the history ended"
+            many = f"{len(open_ended)} requests" if len(open_ended) > 1 else "1 request"
             reason = (
-                f"{many} not answered, and nobody waited for {milliseconds(self.bound_ns)}: "
+                f"{many} got no response but waited less than the bound of {milliseconds(self.bound_ns)}: "
                 f"{why} {milliseconds(first.waited_ns)} after {first.operation} was sent to {first.node}"
             )
-            return Undecided(reason, **about)
+            return Undecided(reason, **details)
         if not any(request.fate == "answered" for request in counted):
-            when = " while a partition acted" if self.partitioned else ""
-            reason = f"nothing to judge: no request to a node that was up was due{when}"
-            return Undecided(reason, is_vacuous=True, **about)
-        return Upheld(**about)
+            when = " during a partition" if self.partitioned else ""
+            reason = f"nothing to check: no live node owed a response{when}"
+            return Undecided(reason, is_vacuous=True, **details)
+        return Upheld(**details)
 
     def _denied(self, request: NodeRequest, table: Answered) -> Anomaly:
-        operation = request.operation
-        sent = milliseconds(operation.invoked_ns or 0)
+        operation, bound = request.operation, milliseconds(self.bound_ns)
         took_ns = (operation.completed_ns or 0) - (operation.invoked_ns or 0)
-        became = {
-            "unanswered": f"It waited for {milliseconds(request.waited_ns)}, as long as an answer may take, and got none.",
-            "refused": f"It was refused after {milliseconds(request.waited_ns)}; a refusal that the state does not call for is no answer.",
-            "late": f"It was answered after {milliseconds(took_ns)}, and an answer may take {milliseconds(self.bound_ns)}.",
+        outcome = {
+            "unanswered": f"got no response within {bound}",
+            "refused": f"failed after {milliseconds(request.waited_ns)}",
+            "late": f"took {milliseconds(took_ns)}, over the limit of {bound}",
         }
-        story = (
-            f"This request was sent to {request.node} at {sent}, and {request.node} was up:",
+        during = "A" if request.cut is None else "During a partition, a"
+        explanation = (
+            f"{during} request for live node {request.node} {outcome[request.fate]}:",
             f"  {operation}",
-            became[request.fate],
-            self._where(request, table),
+            f"It was invoked at {milliseconds(operation.invoked_ns or 0)}{self._where(request, table)}.",
             RULE,
         )
-        return Anomaly(request.fate, story, operations=(operation,))
+        return Anomaly(request.fate, explanation, operations=(operation,))
 
     @staticmethod
     def _where(request: NodeRequest, table: Answered) -> str:
         if request.cut is None:
-            return "No partition acted when it was sent."
-        cut = table.cuts[request.cut]
-        return (
-            f"A partition acted from {milliseconds(cut.begin_ns)} to {milliseconds(cut.end_ns)}, and {reach(request)}."
-        )
+            return ", when there was no partition"
+        return f". {_isolation(request, table.cuts[request.cut])}"
 
 
 Kept: TypeAlias = Literal["consistency", "availability", "both", "neither", "undecided"]
@@ -119,15 +117,15 @@ Kept: TypeAlias = Literal["consistency", "availability", "both", "neither", "und
 
 @dataclass(frozen=True, kw_only=True)
 class Cap:
-    """What a system kept of CAP in a history.
+    """The CAP properties that a system preserved in one history.
 
     Attributes:
-        kept: `consistency`, `availability` (when a partition acted: CP and AP), `neither`, `both`, which only a history
-            without a partition can show, or `undecided`.
-        reason: why it is undecided, if it is.
-        consistency: whether the history is linearizable.
-        availability: whether everybody was answered: while a partition acted, where one did.
-        answered: who was, side by side.
+        kept: `consistency` (CP), `availability` (AP), `neither`, `undecided`, or `both`, which requires a history
+            without a partition.
+        reason: Why it is undecided, if it is.
+        consistency: The linearizability verdict.
+        availability: The availability verdict. If there was a partition, it covers only the requests made during one.
+        answered: The outcome of each request, by side of the partition.
     """
 
     kept: Kept
@@ -138,22 +136,23 @@ class Cap:
 
     @property
     def name(self) -> str:
-        """`CP`, `AP`, or `kept`, where no partition acted, or the system kept neither or nobody knows."""
+        """`CP` or `AP` if that applies and there was a partition; otherwise the value of `kept`."""
         short = {"consistency": "CP", "availability": "AP"}
         return short.get(self.kept, self.kept) if self.answered.cuts else self.kept
 
 
 def cap(history: History, model: Model[Any] | str | None = None, *, bound_ns: int, nodes: Sequence[str] = ()) -> Cap:
-    """Which of consistency and availability a system kept, as far as this history tells.
+    """Determine whether a history preserves consistency, availability, both or neither.
 
-    No system keeps both when a partition separates two nodes that are both asked (Gilbert and Lynch, theorem 1), so that a
-    history that seems to show it shows too little: nobody asked both sides for the same, or wrote on one of them.
+    No system preserves both if clients use both sides of a partition (Gilbert and Lynch, theorem 1). A history that
+    seems
+    to do so is undecided: it lacks a write on one side and a read of the same data on the other.
 
     Args:
-        history: with the partitions as events of the process `nemesis`.
-        model: what the object does, as in `linearizability.Linearizable`.
-        bound_ns: how long an answer may take.
-        nodes: all nodes; by default those that the history names.
+        history: The history, with partitions as events of the process `nemesis`.
+        model: The sequential model, as in `linearizability.Linearizable`.
+        bound_ns: The maximum response time.
+        nodes: All nodes; by default those that the history names.
     """
     table = answered(history, bound_ns=bound_ns, nodes=nodes)
     consistency = check_linearizability(history, model)
@@ -170,9 +169,9 @@ def _kept(consistency: Verdict, availability: Verdict, *, is_cut: bool, is_known
         case (_, Undecided(reason=reason)):
             return "undecided", f"availability: {reason}"
         case (Upheld(), Upheld()) if is_cut and not is_known:
-            return "undecided", "a partition is told of, and no two nodes that it separates: say which nodes there are"
+            return "undecided", "the history has a partition that separates no known nodes; pass the list of nodes"
         case (Upheld(), Upheld()) if is_cut:
-            reason = "a partition acted, and the history shows neither a stale answer nor a missing one"
+            reason = "despite a partition, no response was stale or missing"
             return "undecided", f"the experiment was defective: {reason}"
         case (Upheld(), Upheld()):
             return "both", ""
@@ -183,27 +182,29 @@ def _kept(consistency: Verdict, availability: Verdict, *, is_cut: bool, is_known
     return "neither", ""
 
 
-# --- consistency by silence: on a side of a partition that has no quorum nobody is answered until the partition ends
+# --- CP behavior: no operation completes on a side of a partition that has no quorum
 
-SILENCE: Final = "Without a majority of the nodes within reach nobody knows what the others have answered meanwhile."
+SILENCE: Final = (
+    "A node without a quorum must reject or block requests, because it cannot see what the other side commits."
+)
 
 
 @dataclass(frozen=True, kw_only=True)
 class SilentWithoutQuorum:
-    """Decides whether anybody was answered ok during a partition by a node that could not talk with a majority.
+    """Checks that no node completes an operation with `ok` while a partition separates it from a majority.
 
-    It is for partitions that let nothing through in either direction, with the clients on the side of the nodes that they
-    ask: a client that reaches both sides could gather a majority by itself. An operation counts when it was invoked while
-    the partition acted.
+    Only operations invoked during the partition count. The partition must be total and symmetric, with each client on
+    the
+    side of its node; a client that reaches both sides could collect a quorum itself.
 
     Attributes:
-        actions: the operations that count; of none, all.
+        actions: The actions to check; all if empty.
     """
 
     actions: Collection[str] = ()
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Refuted by the first answer."""
+        """Return Refuted for the first operation that completed without a quorum."""
         nodes = evidence.trace.nodes
         table = answered(evidence.history, bound_ns=FOR_EVER, nodes=nodes)
         without = [
@@ -213,30 +214,33 @@ class SilentWithoutQuorum:
             and 2 * len(each.side) <= len(nodes)
             and (not self.actions or each.operation.action in self.actions)
         ]
-        about: dict[str, Any] = {"checker": "silent-without-quorum", "method": "sides of partitions"}
+        details: dict[str, Any] = {"checker": "silent-without-quorum", "method": "sides of partitions"}
         if not without:
-            reason = "nothing to judge: nobody asked a node that could not talk with a majority"
-            return Undecided(reason, is_vacuous=True, **about)
+            reason = "nothing to check: no request went to a node without a quorum"
+            return Undecided(reason, is_vacuous=True, **details)
         for each in without:
-            end_ns = table.cuts[each.cut or 0].end_ns
-            if each.operation.outcome is Kind.OK and (each.operation.completed_ns or 0) < end_ns:
-                return Refuted(_answered(each, len(nodes), end_ns), operations=len(without), **about)
-        return Upheld(operations=len(without), **about)
+            cut = table.cuts[each.cut or 0]
+            if each.operation.outcome is Kind.OK and (each.operation.completed_ns or 0) < cut.end_ns:
+                return Refuted(_answered(each, len(nodes), cut), operations=len(without), **details)
+        return Upheld(operations=len(without), **details)
 
 
 def reach(request: NodeRequest) -> str:
-    """`n2 could reach n1 and n3`: with whom the node of a request could talk."""
+    """Describe a node's side of the partition, as in `n2 could reach only n1 and n3`."""
     others = [node for node in request.side if node != request.node]
-    return f"{request.node} could reach {' and '.join(others) or 'none of the others'}"
+    return f"{request.node} could reach {'only ' + ' and '.join(others) if others else 'no other node'}"
 
 
-def _answered(request: NodeRequest, nodes: int, end_ns: int) -> Anomaly:
-    operation = request.operation
-    when = milliseconds(operation.completed_ns or 0)
-    story = (
-        f"This was answered at {when}, and the partition went on until {milliseconds(end_ns)}:",
+def _isolation(request: NodeRequest, cut: Partition) -> str:
+    return f"From {milliseconds(cut.begin_ns)} to {milliseconds(cut.end_ns)}, {reach(request)}"
+
+
+def _answered(request: NodeRequest, nodes: int, cut: Partition) -> Anomaly:
+    operation, side = request.operation, f"{len(request.side)} of {nodes} nodes"
+    explanation = (
+        f"During a partition, {request.node} served a request without a quorum (its side had {side}):",
         f"  {operation}",
-        f"There are {nodes} nodes, and {reach(request)}.",
+        f"It completed at {milliseconds(operation.completed_ns or 0)}. {_isolation(request, cut)}.",
         SILENCE,
     )
-    return Anomaly("answered-without-quorum", story, operations=(operation,))
+    return Anomaly("answered-without-quorum", explanation, operations=(operation,))

@@ -1,4 +1,4 @@
-"""Copies that clients keep in case that nobody answers: none is given out when it is too old."""
+"""A checker for the expiry of client-side caches, which serve reads when no node responds."""
 
 from __future__ import annotations
 
@@ -12,25 +12,25 @@ from ....histories.evidence import Evidence
 from ....histories.trace import Note
 from ....histories.values import identity
 
-RULE: Final = "A copy is given out only as long as it is fresh."
+RULE: Final = "A cache entry must not be served after it expires."
 
 
 @dataclass(frozen=True, kw_only=True)
 class CopiesExpire:
-    """Whoever answers with a copy has made it at most so long ago, by the time between its two notes.
+    """Checks the time between caching a value (note `copied`) and serving it (note `recalled`).
 
     Attributes:
-        bound: how old a copy may be, in nanoseconds.
+        bound: Returns the maximum age of a cache entry, in nanoseconds.
     """
 
     bound: Callable[[Evidence], int]
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """The verdict; vacuous where nobody answered with a copy."""
+        """Return the verdict; it is vacuous if no read was served from a cache."""
         bound_ns = self.bound(evidence)
         copied: dict[tuple[str, Hashable], Note] = {}
         ages: list[int] = []
-        about: dict[str, Any] = {"checker": "copies-expire", "method": "one pass over the notes"}
+        details: dict[str, Any] = {"checker": "copies-expire", "method": "one pass over the notes"}
         for note in evidence.trace.of_kind("copied", "recalled"):
             at = (note.node, identity(note.fact("key")))
             if note.kind == "copied":
@@ -38,12 +38,13 @@ class CopiesExpire:
                 continue
             if at not in copied:
                 return Refuted(
-                    tell("no-copy", f"{note.node} answers with a copy that it never made:", note, because=RULE), **about
+                    tell("no-copy", f"{note.node} serves a cached value that it never stored:", note, because=RULE),
+                    **details,
                 )
             ages.append(note.time - copied[at].time)
             if ages[-1] > bound_ns:
-                headline = f"{note.node} answers with a copy that is {milliseconds(ages[-1])} old, and {milliseconds(bound_ns)} is the limit:"
-                return Refuted(tell("expired-copy", headline, copied[at], note, because=RULE), **about)
+                headline = f"{note.node} serves a cached value that is {milliseconds(ages[-1])} old; the limit is {milliseconds(bound_ns)}:"
+                return Refuted(tell("expired-copy", headline, copied[at], note, because=RULE), **details)
         if not ages:
-            return Undecided("nobody answered with a copy", is_vacuous=True, **about)
-        return Upheld(**about, evidence={"recalled": len(ages), "oldest_ns": max(ages)})
+            return Undecided("no read was served from a cache", is_vacuous=True, **details)
+        return Upheld(**details, evidence={"recalled": len(ages), "oldest_ns": max(ages)})

@@ -1,4 +1,4 @@
-"""What all replicas show at the same time: the same, which nobody has whose messages take time, or the same in sum."""
+"""Checkers that compare replica states: simultaneous updates (impossible with message delays) and a conserved total."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from ....checkers.verdict import Anomaly
 from ....histories.trace import Note
 from ....histories.values import Map
 
-RULE: Final = "All nodes hold the same data at the same time."
+RULE: Final = "The claim requires all replicas to hold the same data at every instant."
 
 
 class Simultaneous(SafetyProperty):
-    """Whatever one node applies, every other one applies at the same moment.
+    """Checks that all nodes apply each log entry at the same instant.
 
-    Refuted by the first entry of a replicated log that reaches two state machines one after the other: whoever could look
-    at both in between would see different data.
+    It is refuted by the first entry that two state machines apply at different times, since their data differs in
+    between.
     """
 
     name = "simultaneous"
@@ -28,7 +28,7 @@ class Simultaneous(SafetyProperty):
         self._first: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Hold it against the first node that applied this entry."""
+        """Compare the note with that of the first node that applied the entry."""
         index = number(note, "index")
         first = self._first.setdefault(index, note)
         if first.node == note.node:
@@ -37,15 +37,15 @@ class Simultaneous(SafetyProperty):
         if first.time == note.time:
             return None
         late = milliseconds(note.time - first.time)
-        headline = f"{first.node} has applied index {index}, and for {late} {note.node} has not:"
+        headline = f"{first.node} applied index {index} {late} before {note.node} did:"
         return tell("different-data", headline, first, note, because=RULE)
 
 
-NOTHING_LOST: Final = "Whatever moves from one place to another is shown in one of them, whenever somebody looks."
+NOTHING_LOST: Final = "A transfer must be atomic: every visible state has the same total."
 
 
 class Conserved(SafetyProperty):
-    """The numbers in the fields of each `state` add up to what those of the first one did, at whichever node. O(notes)."""
+    """Checks that the integer fields of every `state` note, at any node, add up to the total of the first. O(notes)."""
 
     name = "conserved"
     looks_at = ("state",)
@@ -56,7 +56,7 @@ class Conserved(SafetyProperty):
         self._last: dict[str, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Take in a state; it is held against the first one, and told beside the one before it."""
+        """Compare the total with the first state's. An anomaly also quotes the node's previous state."""
         if self._first is None:
             self._first = note
         before = self._last.get(note.node, self._first)
@@ -67,7 +67,7 @@ class Conserved(SafetyProperty):
         shown, expected = _total(note), _total(self._first)
         if shown == expected:
             return None
-        headline = f"{note.node} shows {shown} in all, and there are {expected}:"
+        headline = f"{note.node} has a total of {shown} instead of {expected}:"
         return tell("wrong-total", headline, before, note, because=NOTHING_LOST)
 
 
