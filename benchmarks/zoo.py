@@ -28,7 +28,7 @@ from rich.console import Console
 from rich.table import Table
 
 from upheld.claims.groups import CORPUS
-from upheld.claims.keeping import keep
+from upheld.claims.keeping import write_corpus
 from upheld.claims.matrix import measure, store_kills, weaknesses, with_provenance
 from upheld.claims.power import KILLS
 from upheld.claims.registry import Registry, open_registry
@@ -109,7 +109,7 @@ def show(found: Sequence[Calibration]) -> None:
 
 def keep_all(registry: Registry, systems: Sequence[str], engine: Engine, seeds_max: int) -> int:
     """Regenerate the corpus, and list the entries that were not found again."""
-    written, left = keep(registry, systems, CORPUS, engine=engine, seeds_max=seeds_max, report=report)
+    written, left = write_corpus(registry, systems, CORPUS, engine=engine, seeds_max=seeds_max, report=report)
     for path in written:
         print(f"written: {path.relative_to(CORPUS)}")
     for path in left:

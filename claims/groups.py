@@ -39,7 +39,7 @@ def run_groups(claims: Iterable[Claim], registry: Registry, options: Options) ->
 def _group(registry: Registry, name: str, claims: Sequence[str], options: Options, **setup: Any) -> RunGroup:
     origin = registry.origin_of(name)
     origins = tuple((registry.origin_of_claim(claim), claim) for claim in claims)
-    loader = partial(_found, origin, origins, tuple(options.mutants))
+    loader = partial(_load_group, origin, origins, tuple(options.mutants))
     system, properties = loader()
     return RunGroup(
         system=system,
@@ -55,7 +55,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     )
 
 
-def _found(
+def _load_group(
     origin: str, claims: Sequence[tuple[str, str]], mutants: Sequence[str]
 ) -> tuple[System, tuple[Property, ...]]:
     """Load a system and the properties of claims given as (module, id). Works in any process."""
@@ -89,11 +89,11 @@ def examine(origin: str, name: str, variant: str, mutants: Sequence[str], _seed:
     return by.examine(variant, mutants)
 
 
-def of_kept_failures(groups: Sequence[RunGroup]) -> Iterator[RunGroup]:
+def corpus_groups(groups: Sequence[RunGroup]) -> Iterator[RunGroup]:
     """Yield a copy of each group that has plans in the corpus, with those plans in place of seeds."""
     corpus = {group.system.name: _corpus(group.system.name) for group in groups}
     for group in groups:
-        if plans := tuple(plan for plan in corpus[group.system.name] if _concerns(plan, group)):
+        if plans := tuple(plan for plan in corpus[group.system.name] if _applies_to(plan, group)):
             yield replace(group, kept=plans)
 
 
@@ -101,7 +101,7 @@ def _corpus(system: str) -> tuple[Plan, ...]:
     return tuple(read_plan(path) for path in sorted((CORPUS / system).rglob("*.plan.json")))
 
 
-def _concerns(plan: Plan, group: RunGroup) -> bool:
+def _applies_to(plan: Plan, group: RunGroup) -> bool:
     """Return whether a corpus plan is rerun for this group.
 
     The group must check a claim that the plan was saved for. A plan is rerun for its own variant and for the reference.

@@ -24,13 +24,23 @@ from ..histories.formats import jsonl
 from ..histories.history import History
 from .groups import run_groups
 from .registry import Registry
-from .zoo import SEEDS_MAX, STARTS, MutantSearch, Tell, groups_of, mutations_to_run, refutable, showable, work_off
+from .zoo import (
+    SEEDS_MAX,
+    STARTS,
+    MutantSearch,
+    OnJobDone,
+    groups_of,
+    mutations_to_run,
+    refutable_claims,
+    witnessable_claims,
+    work_off,
+)
 
-OTHERS_MAX: Final = 200
+VARIANT_SEEDS_MAX: Final = 200
 """Seed limit for claims about other variants, which are not known to fail."""
 
 
-class Files(msgspec.Struct, frozen=True):
+class CorpusEntry(msgspec.Struct, frozen=True):
     """The contents of the two files of a corpus entry."""
 
     plan: bytes
@@ -38,24 +48,24 @@ class Files(msgspec.Struct, frozen=True):
 
 
 @dataclass(frozen=True)
-class Keeping:
+class CorpusJob:
     """A job that finds a failure and shrinks it."""
 
     search: MutantSearch
 
-    def __call__(self, begin: int) -> Files | None:
+    def __call__(self, begin: int) -> CorpusEntry | None:
         """Return the files of the first failure from seed `begin` on, or None if there is none."""
         found = self.search(begin)
         if found.seed is None:
             return None
         group = self.search.groups[found.group]
         with tempfile.TemporaryDirectory() as folder:
-            shrunk = self.search.minimising(found, Store(Path(folder)))(found.seed)
+            shrunk = self.search.shrink_job(found, Store(Path(folder)))(found.seed)
             assert shrunk.folder is not None, "the run was saved to a store"
             plan = read_plan(shrunk.folder / "plan.json")
         # The entry outlives the code that it failed with, so drop the references to that code.
         plan = replace(plan, module="", expect=replace(plan.expect, source=""))
-        return Files(write_plan(plan), with_origin(run_plan(plan, group.system), found.seed))
+        return CorpusEntry(write_plan(plan), with_origin(run_plan(plan, group.system), found.seed))
 
 
 def with_origin(run: Run, seed: int) -> bytes:
@@ -71,28 +81,28 @@ def _origin(plan: Plan, seed: int) -> str:
     return f"the minimal failure of {claim} in {plan.system} {built} ({kind}), first shown by the plan of seed {seed}"
 
 
-def expected(registry: Registry, system: str, seeds_max: int = SEEDS_MAX) -> Iterator[tuple[str, MutantSearch]]:
+def expected_entries(registry: Registry, system: str, seeds_max: int = SEEDS_MAX) -> Iterator[tuple[str, MutantSearch]]:
     """Yield the relative path of each expected corpus entry of a system, and the search that finds it."""
     for variant in registry.system(system).variants:
         if variant == "reference":
             for mutation in mutations_to_run(registry, system):
                 name = "+".join(mutation.names)
                 yield f"refuted/{name}", MutantSearch(groups_of(registry, system, mutation.names), seeds_max)
-        failing = () if variant == "reference" else refutable(registry, system, variant)
-        for verdict, claims in (("refuted", failing), ("upheld", showable(registry, system, variant))):
+        failing = () if variant == "reference" else refutable_claims(registry, system, variant)
+        for verdict, claims in (("refuted", failing), ("upheld", witnessable_claims(registry, system, variant))):
             for claim in claims:
                 groups = tuple(run_groups([claim], registry, Options(variant=variant)))
-                yield f"{verdict}/{variant}-{claim.id}", MutantSearch(groups, min(seeds_max, OTHERS_MAX))
+                yield f"{verdict}/{variant}-{claim.id}", MutantSearch(groups, min(seeds_max, VARIANT_SEEDS_MAX))
 
 
-def keep(
+def write_corpus(
     registry: Registry,
     systems: Sequence[str],
     corpus: Path,
     *,
     engine: Engine,
     seeds_max: int = SEEDS_MAX,
-    report: Tell = lambda _: None,
+    report: OnJobDone = lambda _: None,
 ) -> tuple[list[Path], list[Path]]:
     """Find the failures of these systems and overwrite their corpus entries. The output is deterministic.
 
@@ -112,13 +122,13 @@ def keep(
     """
     jobs, paths = [], {}
     for system in systems:
-        for name, search in expected(registry, system, seeds_max):
+        for name, search in expected_entries(registry, system, seeds_max):
             key = f"{system} {name}"
             paths[key] = corpus / system / f"{name}.plan.json"
-            jobs.append(Job(key, Keeping(search), STARTS[:1]))
+            jobs.append(Job(key, CorpusJob(search), STARTS[:1]))
     found = set()
 
-    def write(key: str, files: Files | None) -> None:
+    def write(key: str, files: CorpusEntry | None) -> None:
         if files is not None:
             paths[key].parent.mkdir(parents=True, exist_ok=True)
             write_atomically(paths[key], files.plan)

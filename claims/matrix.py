@@ -17,7 +17,7 @@ from .claim import Claim, Examination
 from .groups import examine, run_groups
 from .power import Kills, StoredKills, kills_digest
 from .registry import Registry
-from .zoo import SEEDS_MAX, Tell, mutations, refutable, work_off
+from .zoo import SEEDS_MAX, OnJobDone, mutations, refutable_claims, work_off
 
 RUNS_MAX: Final = 60
 """Maximum number of seeds on which every claim checks every mutant. They are the first seeds of `upheld verify`."""
@@ -55,7 +55,7 @@ def kills_by_examination(
 
 
 def measure(
-    registry: Registry, systems: Sequence[str], *, engine: Engine, report: Tell = lambda _: None
+    registry: Registry, systems: Sequence[str], *, engine: Engine, report: OnJobDone = lambda _: None
 ) -> dict[str, Kills]:
     """Check every mutant of these systems against every claim that a single run can refute.
 
@@ -68,7 +68,10 @@ def measure(
 def kill_jobs(registry: Registry, systems: Sequence[str]) -> Iterator[Job]:
     """Yield the jobs that compute the kill matrices of these systems."""
     for system in systems:
-        reference, claims = registry.system(system).variants["reference"], refutable(registry, system, "reference")
+        reference, claims = (
+            registry.system(system).variants["reference"],
+            refutable_claims(registry, system, "reference"),
+        )
         for mutation in mutations(reference):
             required = frozenset(claim.id for claim in claims if mutation.mutant in claim.must_kill)
             for group in run_groups(claims, registry, Options(mutants=mutation.names)):
@@ -111,7 +114,7 @@ def store_kills(result: StoredKills, path: Path) -> None:
 
 def weaknesses(registry: Registry, system: str, kills: Kills) -> Iterator[str]:
     """Yield a message for each claim that misses a mutant that it must kill, or kills no mutant at all."""
-    for claim in (*refutable(registry, system, "reference"), *_examined(registry, system)):
+    for claim in (*refutable_claims(registry, system, "reference"), *_examined(registry, system)):
         killed = {mutant.partition("+")[0] for mutant, claims in kills.items() if claim.id in claims}
         yield from (f"{claim.id} does not refute {mutant}" for mutant in claim.must_kill if mutant not in killed)
         if not killed and not claim.must_kill:

@@ -27,7 +27,7 @@ from .results import ClaimResult, FailureResult, GroupResult, failures_of, resul
 SEEDS_PER_RUN: Final = 4
 """Number of seeds allowed per required run, since some runs are vacuous or undecided."""
 
-REPLAYED: Final = ("seed", "plan_operations", "plan_faults", "history", "plan", "digest", "replay")
+REPLAY_FIELDS: Final = ("seed", "plan_operations", "plan_faults", "history", "plan", "digest", "replay")
 """The fields of a `ClaimResult` that describe its shrunk run."""
 
 
@@ -83,7 +83,7 @@ class Outcomes:
         row = replace(row, runs=runs, evidence={**evidence, **row.evidence})
         for premise in premises:
             if row.story and (premise.anomaly, premise.story) == (row.anomaly, row.story):
-                return replace(row, **{name: getattr(premise, name) for name in REPLAYED})
+                return replace(row, **{name: getattr(premise, name) for name in REPLAY_FIELDS})
         return row
 
     def _of_runs(self, claim: Claim, variant: str) -> ClaimResult:
@@ -91,7 +91,7 @@ class Outcomes:
         campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.tallies]
         campaign = next((each for each in campaigns if each.tallies[claim.id].failures), campaigns[-1])
         system, tally = campaign.group.system.name, campaign.tallies[claim.id]
-        decided, reason = self._decided(claim, campaign)
+        decided, reason = self._decide(claim, campaign)
         failures = failures_of(claim.id, campaign, self.registry.named_by_user(system))
         has_rate_bound = claim.kind == "always" and decided == "upheld"
         return _row(
@@ -111,32 +111,34 @@ class Outcomes:
             mutants_killed=None if claim.kind == "sometimes" or variant == AS_STATED else killed_by(claim.id, system),
             evidence=_evidence(claim, campaign),
             vagueness=vagueness(claim, system, campaign.group.mutants),
-            **{"digest": campaign.first_digest or None, **_told(failures)},
+            **{"digest": campaign.first_digest or None, **_first_failure_fields(failures)},
             failures=failures,
         )
 
-    def _decided(self, claim: Claim, campaign: Campaign) -> tuple[str, str]:
+    def _decide(self, claim: Claim, campaign: Campaign) -> tuple[str, str]:
         """Return the verdict of the claim as stated, and its reason."""
         tally, from_corpus = campaign.tallies[claim.id], campaign.group.kept
         if failed := tally.refuted.total():
             origin = "a corpus plan" if from_corpus else "a run" if failed == 1 else f"{failed:,} runs"
-            return _stated(claim, "refuted"), f"{'witnessed' if claim.kind == 'sometimes' else 'refuted'} by {origin}"
-        if reason := self._doubt(claim, campaign):
+            return _claim_verdict(
+                claim, "refuted"
+            ), f"{'witnessed' if claim.kind == 'sometimes' else 'refuted'} by {origin}"
+        if reason := self._undecided_reason(claim, campaign):
             return "undecided", reason
-        return "upheld", f"no violation in {_runs(tally)}{self._and_why_no_more(campaign)}"
+        return "upheld", f"no violation in {_runs(tally)}{self._cut_short_note(campaign)}"
 
     def _needed(self, campaign: Campaign) -> int:
         """Return the number of conclusive runs needed. With few seeds a share suffices, unless they were cut short."""
         seeds = len(campaign.seeds)
         return min(campaign.needed, seeds if self._cut_short(campaign) else -(-seeds // SEEDS_PER_RUN))
 
-    def _and_why_no_more(self, campaign: Campaign) -> str:
+    def _cut_short_note(self, campaign: Campaign) -> str:
         return f"; {cut_short}" if (cut_short := self._cut_short(campaign)) else ""
 
-    def _doubt(self, claim: Claim, campaign: Campaign) -> str:
+    def _undecided_reason(self, claim: Claim, campaign: Campaign) -> str:
         """Return why runs without a failure do not uphold the claim, or "" if they do."""
         tally = campaign.tallies[claim.id]
-        more = f"{self._and_why_no_more(campaign)}{_why(tally)}"
+        more = f"{self._cut_short_note(campaign)}{_ignored_note(tally)}"
         if claim.kind == "sometimes":
             return f"no witness in {_runs(tally)}{more}"
         if tally.runs < (needed := self._needed(campaign)):
@@ -173,7 +175,7 @@ def result_of_replay(claim: Claim, plan: Plan, verdict: Verdict, digest: str) ->
     operations, faults = plan.size
     return replace(
         row,
-        verdict=_stated(claim, row.verdict),
+        verdict=_claim_verdict(claim, row.verdict),
         runs=1,
         seed=plan.seed,
         plan_operations=operations,
@@ -182,7 +184,7 @@ def result_of_replay(claim: Claim, plan: Plan, verdict: Verdict, digest: str) ->
     )
 
 
-def _stated(claim: Claim, verdict: str) -> str:
+def _claim_verdict(claim: Claim, verdict: str) -> str:
     """Translate a checker's verdict into the claim's. The checker of a *sometimes* claim checks its negation."""
     return {"refuted": "upheld", "upheld": "undecided"}.get(verdict, verdict) if claim.kind == "sometimes" else verdict
 
@@ -200,7 +202,7 @@ def _runs(tally: ClaimTally) -> str:
     return f"{tally.runs} conclusive run{'' if tally.runs == 1 else 's'}"
 
 
-def _why(tally: ClaimTally) -> str:
+def _ignored_note(tally: ClaimTally) -> str:
     """Return the most frequent reason why runs were ignored, in parentheses."""
     if not tally.reasons:
         return ""
@@ -231,7 +233,7 @@ def _distribution(times_ns: Sequence[int]) -> dict[str, int]:
     return {"runs": count, **{name: ordered[ceil(share * count) - 1] for name, share in ranks.items()}}
 
 
-def _told(failures: Sequence[FailureResult]) -> dict[str, Any]:
+def _first_failure_fields(failures: Sequence[FailureResult]) -> dict[str, Any]:
     fields = msgspec.structs.asdict(failures[0]) if failures else {}
     return {name: value for name, value in fields.items() if name != "runs" and value is not None}
 

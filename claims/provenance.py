@@ -9,7 +9,7 @@ from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.source import code_digest
 from .registry import Registry
 
-TOLD: Final = (
+GROUP_FIELDS: Final = (
     "variant",
     "mutants",
     "workload",
@@ -33,4 +33,4 @@ def provenance(groups: Sequence[RunGroup], registry: Registry, seeds: range) -> 
 
 def _group(group: RunGroup) -> dict[str, Any]:
     """Describe a group without any paths of this machine."""
-    return {"system": group.system.name, **{name: getattr(group, name) for name in TOLD}}
+    return {"system": group.system.name, **{name: getattr(group, name) for name in GROUP_FIELDS}}

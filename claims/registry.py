@@ -171,7 +171,7 @@ class Registry:
         Raises:
             UsageError: A name is unknown; the message suggests similar names.
         """
-        chosen = [claim for name in names for claim in self._meant(name)]
+        chosen = [claim for name in names for claim in self._resolve(name)]
         return tuple({claim.id: claim for claim in chosen or self.claims.values()}.values())
 
     def knows(self, name: str) -> bool:
@@ -182,7 +182,7 @@ class Registry:
     def _origins(self) -> dict[str, Module]:
         return {module.origin: module for module in self.modules}
 
-    def _meant(self, name: str) -> Sequence[Claim]:
+    def _resolve(self, name: str) -> Sequence[Claim]:
         if name in self.claims:
             return (self.claims[name],)
         if name in self.systems:

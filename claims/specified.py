@@ -39,7 +39,7 @@ def observed(group: RunGroup, registry: Registry, options: Options) -> RunGroup:
     return replace(group, states=states, is_guided=options.is_guided)
 
 
-def reached_by(campaigns: Sequence[Campaign], registry: Registry) -> StatesReached | None:
+def state_coverage(campaigns: Sequence[Campaign], registry: Registry) -> StatesReached | None:
     """Return the specification states that the campaigns of one system reached, or None if none were recorded."""
     reached = {state for campaign in campaigns for state in campaign.guide.visits}
     group = campaigns[0].group

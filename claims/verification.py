@@ -29,12 +29,12 @@ from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history
 from ..histories.history import History
 from .claim import Claim, Examination, Trials
-from .groups import examine, of_kept_failures, run_groups
+from .groups import corpus_groups, examine, run_groups
 from .outcomes import SEEDS_PER_RUN, Outcomes, result_of_replay
 from .provenance import provenance
 from .registry import Registry, behaves_as
 from .results import ClaimResult, SystemResult
-from .specified import observed, reached_by
+from .specified import observed, state_coverage
 
 RUNS: Final = 1000
 """Default number of seeds per run group."""
@@ -96,7 +96,7 @@ def verify(
         for variant in by_variant
         for group in run_groups(by_variant[variant], registry, replace(options, variant=variant))
     ]
-    regressions = list(map(_over_kept, of_kept_failures(groups)))
+    regressions = list(map(_corpus_campaign, corpus_groups(groups)))
     campaigns = [_until_decided(group, set(), options) for group in groups]
     examined: dict[tuple[str, str], Verdict] = {}
     with Runner(options) as runner:
@@ -122,7 +122,7 @@ def verify(
     return results
 
 
-def _over_kept(group: RunGroup) -> Campaign:
+def _corpus_campaign(group: RunGroup) -> Campaign:
     """Return a campaign over the corpus plans of a group."""
     return Campaign(group, group.claims, range(len(group.kept)), needed=1, until="failed")
 
@@ -178,8 +178,8 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     if not checked:
         raise UsageError(f"no claim applies to runs of {system.name} {options.variant}; see `upheld list claims`")
     if not claims:
-        checked = [claim for claim in checked if _speaks_of(claim, options)] or checked
-    _require_room(system, options)
+        checked = [claim for claim in checked if _applies_to(claim, options)] or checked
+    _check_fault_budget(system, options)
     groups = [observed(group, registry, options) for group in run_groups(checked, registry, options)]
     seeds = range(options.seed, options.seed + (options.runs or RUNS))
     campaigns = [_over_all(seeds, group, options) for group in groups]
@@ -195,14 +195,14 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     result = SystemResult(
         claims=[outcomes.result(claim, options.variant) for claim in checked],
         groups=outcomes.groups(),
-        states=reached_by(campaigns, registry),
+        states=state_coverage(campaigns, registry),
     )
     if runner.is_interrupted:
         raise Interrupted(result)
     return result
 
 
-def _speaks_of(claim: Claim, options: Options) -> bool:
+def _applies_to(claim: Claim, options: Options) -> bool:
     """Return whether a claim applies to runs with this cluster size and these faults.
 
     A claim about a single node does not apply to five, nor a claim about fault-free runs to runs with faults.
@@ -218,7 +218,7 @@ def _over_all(seeds: range, group: RunGroup, options: Options) -> Campaign:
     return Campaign(group, group.claims, seeds, needed=needed, until="end" if options.keeps_going else "failed")
 
 
-def _require_room(system: System, options: Options) -> None:
+def _check_fault_budget(system: System, options: Options) -> None:
     """Raise a UsageError if none of the requested fault kinds is within the system's fault budget."""
     if not options.faults or options.beyond_budget:
         return

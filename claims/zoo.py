@@ -35,7 +35,7 @@ STARTS: Final = tuple(100_000 * number for number in range(5))
 SEEDS_MAX: Final = 4_000
 """Seed limit of one search."""
 
-ALONE_MAX: Final = 200
+UNMASKED_SEEDS_MAX: Final = 200
 """Seed limit for showing that a masked mutant is not detected without its masks."""
 
 
@@ -117,7 +117,7 @@ class MutantSearch:
                 return SearchResult(seed - begin + 1, time.process_time() - started, seed, failures, first)
         return SearchResult(self.seeds_max, time.process_time() - started)
 
-    def minimising(self, found: SearchResult, store: Store | None = None) -> Callable[[int], Minimal]:
+    def shrink_job(self, found: SearchResult, store: Store | None = None) -> Callable[[int], Minimal]:
         """Return a job that shrinks the first failure of `found`. Call it with the failing seed."""
         claim, kind = next(iter(found.failures.items()))
         return partial(minimise, self.groups[found.group], claim, kind, store)
@@ -125,22 +125,22 @@ class MutantSearch:
 
 def groups_of(registry: Registry, system: str, mutants: Sequence[str]) -> tuple[RunGroup, ...]:
     """Return the run groups of the claims that must kill these mutants, or else of all refutable claims."""
-    claims = refutable(registry, system, "reference")
+    claims = refutable_claims(registry, system, "reference")
     killed = [claim for claim in claims if set(claim.must_kill) & set(mutants)]
     return tuple(run_groups(killed or claims, registry, Options(mutants=mutants)))
 
 
-def refutable(registry: Registry, system: str, variant: str) -> list[Claim]:
+def refutable_claims(registry: Registry, system: str, variant: str) -> list[Claim]:
     """Return the claims about a variant that a single run can refute."""
-    return [claim for claim in _tried(registry, system, variant) if claim.kind != "sometimes"]
+    return [claim for claim in _simulated_claims(registry, system, variant) if claim.kind != "sometimes"]
 
 
-def showable(registry: Registry, system: str, variant: str) -> list[Claim]:
+def witnessable_claims(registry: Registry, system: str, variant: str) -> list[Claim]:
     """Return the claims about a variant that a single run can witness."""
-    return [claim for claim in _tried(registry, system, variant) if claim.kind == "sometimes"]
+    return [claim for claim in _simulated_claims(registry, system, variant) if claim.kind == "sometimes"]
 
 
-def _tried(registry: Registry, system: str, variant: str) -> Iterator[Claim]:
+def _simulated_claims(registry: Registry, system: str, variant: str) -> Iterator[Claim]:
     for claim in registry.claims_of(system):
         if isinstance(claim.by, Trials) and registry.is_about(claim, variant):
             yield claim
@@ -175,7 +175,7 @@ class Calibration(msgspec.Struct, frozen=True, kw_only=True):
     alone: tuple[SearchResult, ...] = ()
 
 
-Tell: TypeAlias = Callable[[str], None]
+OnJobDone: TypeAlias = Callable[[str], None]
 """A callback that receives the name of each finished job."""
 
 
@@ -186,7 +186,7 @@ def calibrate(
     engine: Engine,
     starts: Sequence[int] = STARTS,
     seeds_max: int = SEEDS_MAX,
-    report: Tell = lambda _: None,
+    report: OnJobDone = lambda _: None,
 ) -> list[Calibration]:
     """Search for the failure of each mutant of these systems, once from each start.
 
@@ -205,7 +205,7 @@ def calibrate(
     searches = {
         _key(system, names): MutantSearch(groups_of(registry, system, names), limit)
         for system, mutation in mutants
-        for names, limit in ((mutation.names[:1], min(seeds_max, ALONE_MAX)), (mutation.names, seeds_max))
+        for names, limit in ((mutation.names[:1], min(seeds_max, UNMASKED_SEEDS_MAX)), (mutation.names, seeds_max))
     }
     results = work_off(engine, [Job(key, search, starts) for key, search in searches.items()], report)
     found = {key: tuple(by_start[start] for start in starts) for key, by_start in results.items()}
@@ -214,7 +214,7 @@ def calibrate(
         key = _key(system, mutation.names)
         first = next((each for each in found[key] if each.seed is not None), None)
         if first is not None and first.seed is not None:
-            jobs.append(Job(key, searches[key].minimising(first), (first.seed,)))
+            jobs.append(Job(key, searches[key].shrink_job(first), (first.seed,)))
     minimal = {key: by_seed.popitem()[1] for key, by_seed in work_off(engine, jobs, report).items()}
     return [
         _calibration(system, mutation, found, minimal.get(_key(system, mutation.names))) for system, mutation in mutants
@@ -222,7 +222,10 @@ def calibrate(
 
 
 def work_off(
-    engine: Engine, jobs: Sequence[Job], report: Tell, take: Callable[[str, Any], None] = lambda _key, _result: None
+    engine: Engine,
+    jobs: Sequence[Job],
+    report: OnJobDone,
+    take: Callable[[str, Any], None] = lambda _key, _result: None,
 ) -> dict[str, dict[int, Any]]:
     """Run jobs and return their results by key and seed. `take` receives each key and result as it arrives.
 

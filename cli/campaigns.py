@@ -77,8 +77,8 @@ class CampaignOptions:
             seed=output.seed or 0,
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
             store=Store(self.store),
-            budget_s=seconds(self.time_limit, "--time-limit"),
-            progress=reporting(line),
+            time_limit_s=seconds(self.time_limit, "--time-limit"),
+            progress=progress_reporter(line),
             **more,
         )
 
@@ -88,7 +88,7 @@ def _cores() -> int:
     return (len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()) or 1
 
 
-def reporting(line: ProgressLine) -> Report:
+def progress_reporter(line: ProgressLine) -> Report:
     """Return a callback that shows the run count, the rate and the refuted claims on the progress line.
 
     The rate excludes runs that were resumed from a results file.

@@ -22,13 +22,13 @@ class ProgressLine:
     Assign the message to `text`. A background thread prints it, so a search in native code does not have to.
     """
 
-    def __init__(self, told: str, *, silent: bool = False) -> None:
-        self.told = told
+    def __init__(self, text: str, *, silent: bool = False) -> None:
+        self.told = text
         self._silent = silent
         self._started = monotonic()
         self._over = Event()
-        self._spoken = False
-        self._thread = Thread(target=self._speak, name="upheld-progress", daemon=True)
+        self._has_printed = False
+        self._thread = Thread(target=self._print_periodically, name="upheld-progress", daemon=True)
 
     def __enter__(self) -> Self:
         if not self._silent:
@@ -45,11 +45,11 @@ class ProgressLine:
 
     def clear(self) -> None:
         """Erase the line from the terminal, so that other output can take its place."""
-        if self._spoken and sys.stderr.isatty():
+        if self._has_printed and sys.stderr.isatty():
             sys.stderr.write("\r\x1b[K")
             sys.stderr.flush()
 
-    def _speak(self) -> None:
+    def _print_periodically(self) -> None:
         terminal = sys.stderr.isatty()
         wait = PATIENCE_S
         while not self._over.wait(wait):
@@ -57,4 +57,4 @@ class ProgressLine:
             line = f"{self.told} ... {monotonic() - self._started:.0f} s"
             sys.stderr.write(f"\r\x1b[K{line[: get_terminal_size().columns - 1]}" if terminal else f"{line}\n")
             sys.stderr.flush()
-            self._spoken = True
+            self._has_printed = True

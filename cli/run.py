@@ -62,7 +62,7 @@ def run(
     from ..claims import verification
     from ..claims.power import with_kills_provenance
     from ..histories.errors import UsageError
-    from ..reports.answers import run_answer
+    from ..reports.answers import render_run
     from ..reports.reached import states_told
     from ..reports.tables import claims_table, groups_table
 
@@ -93,7 +93,7 @@ def run(
             found, status = verification.run_system(system, registry, settings, claims), None
         except verification.Interrupted as stopped:
             found, status = stopped.results, Status.INTERRUPTED
-    output.show(lambda: run_answer(found))
+    output.show(lambda: render_run(found))
     if options.details:
         output.show(lambda: claims_table(with_kills_provenance(found.claims, registry), mutants))
         output.show(lambda: groups_table(found.groups))

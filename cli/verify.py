@@ -43,7 +43,7 @@ def verify(
     from ..claims.exhaustive.kept import with_stored_searches
     from ..claims.power import with_kills_provenance
     from ..harness.campaigns.store import Store
-    from ..reports.answers import verify_answer
+    from ..reports.answers import render_verify
     from ..reports.overview import overview
     from ..reports.words import whole
 
@@ -57,7 +57,7 @@ def verify(
         except verification.Interrupted as stopped:
             results, status = stopped.results, Status.INTERRUPTED
     results = with_kills_provenance(with_stored_searches(results, registry, Store(options.store)), registry)
-    output.show(lambda: verify_answer(results))
+    output.show(lambda: render_verify(results))
     if options.details:
         output.show(lambda: overview(results))
     path = _report(output, results, options.store)
@@ -69,13 +69,13 @@ def verify(
 def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | None:
     """Write the HTML report and return its path, or None on failure. A failure does not affect the verdicts."""
     from ..histories.errors import UpheldError
-    from ..reports.exhibit import exhibits_of
+    from ..reports.exhibit import load_runs
     from ..reports.page.write import report_on_claims
     from .report import save
 
     path = store / "report.html"
     try:
-        save(path, report_on_claims(results, exhibits_of(results)))
+        save(path, report_on_claims(results, load_runs(results)))
     except UpheldError as error:
         output.complain(f"cannot write the report: {error}")
         return None

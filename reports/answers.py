@@ -56,17 +56,19 @@ REFERENCES_NAMED: Final = 3
 NAMED_MAX: Final = 12
 """Maximum number of further refuted or undecided claims that are named."""
 
-MORE: Final = Text("next: `upheld show latest` draws the run; --details lists every claim", style="dim")
+NEXT_STEPS: Final = Text("next: `upheld show latest` draws the run; --details lists every claim", style="dim")
 
 
-def run_answer(result: SystemResult) -> RenderableType:
+def render_run(result: SystemResult) -> RenderableType:
     """Render the result of `upheld run`."""
     refuted = sorted((row for row in result.claims if row.verdict == "refuted"), key=failure_rank)
     undecided = [row for row in result.claims if row.verdict == "undecided"]
     if refuted:
         first, *others = refuted
         claimed = indented([f"Claim: {first.statement}"])
-        return Group(_head(first, result), claimed, *_story(first), *_ways(first), *_more(others), MORE)
+        return Group(
+            _head(first, result), claimed, *_explanation(first), *_failure_kinds(first), *_more(others), NEXT_STEPS
+        )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:
         text = f"{len(undecided)} of {counted(len(result.claims), 'claim')} about {_subject(result)} after {runs}"
@@ -75,12 +77,12 @@ def run_answer(result: SystemResult) -> RenderableType:
     return Text.assemble(verdict_word("upheld"), "  ", text)
 
 
-def verify_answer(results: Sequence[ClaimResult]) -> RenderableType:
+def render_verify(results: Sequence[ClaimResult]) -> RenderableType:
     """Render the result of `upheld verify`. References come first, because they determine the exit status."""
     return Group(
         *_summary(results),
         *_failed(failures(results)),
-        *_doubtful(undecided_references(results)),
+        *_undecided(undecided_references(results)),
         *_findings(results),
         *_partition_table(results),
         *stored_searches(results),
@@ -95,7 +97,7 @@ def replay_answer(replayed: Replayed) -> RenderableType:
     for row in sorted(replayed.results, key=lambda row: row.verdict != "refuted"):
         parts.append(Headed(_named_verdict(row), about))
         if row.verdict == "refuted":
-            parts += [indented([f"Claim: {row.statement}"]), *_story(row)]
+            parts += [indented([f"Claim: {row.statement}"]), *_explanation(row)]
         elif row.id in plan.expect.anomaly:
             parts.append(indented([f"This failure no longer occurs{_since(replayed)}."]))
         if row.verdict == "undecided" and row.reason:
@@ -119,7 +121,7 @@ def short_replay(run: Path) -> str:
     return shlex.join(["upheld", "replay", f"{run.parent.name}/{run.name}" if in_store else as_typed(run)])
 
 
-def _replayed(result: ClaimResult | FailureResult) -> str:
+def _replay_command(result: ClaimResult | FailureResult) -> str:
     return short_replay(Path(result.plan).parent) if result.replay and result.plan else ""
 
 
@@ -153,22 +155,22 @@ def story_lines(story: Sequence[str]) -> list[str]:
     return lines
 
 
-def _story(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
+def _explanation(row: ClaimResult | FailureResult) -> Iterator[RenderableType]:
     if lines := story_lines(row.story):
         yield indented(lines)
-    if replay := _replayed(row):
+    if replay := _replay_command(row):
         sizes = ((row.plan_operations, "operation"), (row.plan_faults, "fault"))
         size = ", ".join(counted(number, word) for number, word in sizes if number)
         yield Text(f"replay ({size}):" if size else "replay:")
         yield to_type(replay)
 
 
-def _ways(row: ClaimResult) -> Iterator[RenderableType]:
+def _failure_kinds(row: ClaimResult) -> Iterator[RenderableType]:
     """Yield each kind of failure with its count, if `--keep-going` found more than one failing run."""
     if sum(failure.runs for failure in row.failures) > 1:
         for failure in row.failures:
             seed = "" if failure.seed is None else f", first with seed {failure.seed}"
-            again = "" if failure.replay in {None, row.replay} else f": {_replayed(failure)}"
+            again = "" if failure.replay in {None, row.replay} else f": {_replay_command(failure)}"
             yield Text(f"{failure.anomaly}: {counted(failure.runs, 'run')}{seed}{again}")
 
 
@@ -213,10 +215,10 @@ def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
 def _failed(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for row in rows:
         yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id}: {row.statement}")
-        yield from _story(row) if row.story else [indented([row.reason])]
+        yield from _explanation(row) if row.story else [indented([row.reason])]
 
 
-def _doubtful(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
+def _undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
     for reason, rows in reasons[:REASONS_MAX]:
         sign = (SIGNS["undecided"], STYLES["undecided"])
         yield Text.assemble(sign, f" {some_names((row.id for row in rows), REFERENCES_NAMED)}: {plain(reason)}")
@@ -239,7 +241,7 @@ def _finding(finding: Finding) -> Iterator[RenderableType]:
     if row := finding.row:
         yield indented([f"Claim: {row.statement}"], "dim")
         yield indented(short_counterexample(row))
-        if command := _replayed(row) or reproduce_command(row):
+        if command := _replay_command(row) or reproduce_command(row):
             yield to_type(command)
 
 

@@ -18,10 +18,10 @@ TEXT_MAX: Final = 36
 WIDTHS: Final = (TEXT_MAX + 2, 28, 20, 15)
 """Candidate column widths, including the operation's line. The first with which all columns fit is used."""
 
-BETWEEN: Final = 2
+COLUMN_GAP: Final = 2
 """The gap between two columns."""
 
-NO_ANSWER: Final = "┊ pending"
+PENDING_LABEL: Final = "┊ pending"
 """The label at the end of an operation that never completed."""
 
 Owners: TypeAlias = dict[int, Operation]
@@ -73,7 +73,7 @@ def columns_of(shown: Sequence[Event], owners: Owners, marked: Collection[int]) 
     for event in shown:
         owner = owners[event.index]
         column = places[owner.process]
-        texts = [column.name, f"  {column.text(event, owner)}", NO_ANSWER if owner.completion is None else ""]
+        texts = [column.name, f"  {column.text(event, owner)}", PENDING_LABEL if owner.completion is None else ""]
         column.wanted = max(column.wanted, *map(len, texts))
         column.is_marked |= owner.invocation in marked
     return places
@@ -99,7 +99,7 @@ def _places(shown: Sequence[Event], owners: Owners) -> dict[Process, Column]:
     return places
 
 
-def fitted(columns: Sequence[Column], available: int) -> list[Column]:
+def fit_columns(columns: Sequence[Column], available: int) -> list[Column]:
     """Return the columns that fit in the available width, and set their widths.
 
     Columns are narrowed first. If they still do not fit, those of the anomaly are chosen first, then those on the left.
@@ -115,11 +115,11 @@ def fitted(columns: Sequence[Column], available: int) -> list[Column]:
             break
         chosen.append(column)
     if chosen:
-        return fitted([column for column in columns if column in chosen], available)
+        return fit_columns([column for column in columns if column in chosen], available)
     only = min(columns, key=lambda column: not column.is_marked)
     only.width = available
     return [only]
 
 
 def _total(columns: Sequence[Column]) -> int:
-    return sum(column.width for column in columns) + BETWEEN * (len(columns) - 1)
+    return sum(column.width for column in columns) + COLUMN_GAP * (len(columns) - 1)

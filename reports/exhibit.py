@@ -80,7 +80,7 @@ def kept(folder: Path, history: History | None = None) -> Exhibit:
     )
 
 
-def exhibits_of(results: Iterable[ClaimResult]) -> list[Exhibit]:
+def load_runs(results: Iterable[ClaimResult]) -> list[Exhibit]:
     """Load the shrunk runs of these results, each once.
 
     Raises:

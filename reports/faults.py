@@ -35,7 +35,7 @@ class ShownFault:
     @property
     def name(self) -> str:
         """A label such as `partition n1 | n2 n3`."""
-        return f"{self.action.removeprefix('start-')} {_whom(self.value)}".rstrip()
+        return f"{self.action.removeprefix('start-')} {_format_target(self.value)}".rstrip()
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -82,14 +82,14 @@ def _without_echoes(events: Iterable[Event]) -> Iterator[Event]:
         yield last
 
 
-def _whom(value: Any) -> str:
+def _format_target(value: Any) -> str:
     match value:
         case None:
             return ""
         case str():
             return value
         case tuple() if all(isinstance(side, tuple) for side in value):
-            return " | ".join(_whom(side) for side in value)
+            return " | ".join(_format_target(side) for side in value)
         case tuple():
-            return " ".join(map(_whom, value))
+            return " ".join(map(_format_target, value))
     return to_json(value)

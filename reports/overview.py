@@ -15,7 +15,7 @@ from .exhaustive import kills_notes, stored_search_lines
 from .tables import claims_table, summary
 from .words import SIGNS, STYLES, indented, listed, to_type, whole_ms
 
-STORIES_MAX: Final = 12
+EXPLAINED_MAX: Final = 12
 """Maximum number of results shown with explanations. More are shown as a table with replay commands."""
 
 WIDE: Final = 130
@@ -24,7 +24,7 @@ WIDE: Final = 130
 
 def overview(results: Sequence[ClaimResult]) -> RenderableType:
     """Render results in full, or as a table if there are many."""
-    return claims_table(results) if len(results) <= STORIES_MAX else Overview(results)
+    return claims_table(results) if len(results) <= EXPLAINED_MAX else Overview(results)
 
 
 LEGEND: Final = (

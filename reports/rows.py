@@ -46,7 +46,7 @@ class Rows:
     def _entry(self, row: Sequence[str]) -> Iterator[RenderableType]:
         """Yield the name and the short cells on one line, then the long cells. The first prose cell has no heading."""
         name, *cells = zip(self.headings, row, self._widths, strict=True)
-        short = [_told(heading, cell) for heading, cell, width in cells if cell and width <= SHORT]
+        short = [_labeled(heading, cell) for heading, cell, width in cells if cell and width <= SHORT]
         yield Headed(Text(plain(name[1]), "bold"), (" " * GAP).join(short))
         long = [(heading, cell) for heading, cell, width in cells if cell and width > SHORT]
         sentence = next((heading for heading, _ in long if self._is_prose(heading)), "")
@@ -58,7 +58,7 @@ class Rows:
         return 2 * sum(word.endswith(",") for word in words) < len(words)
 
 
-def _told(heading: str, cell: str) -> str:
+def _labeled(heading: str, cell: str) -> str:
     """Prefix a cell with its heading if it is meaningless alone."""
     if cell in {"yes", "no"}:
         return heading if cell == "yes" else f"not {heading}"

@@ -8,7 +8,7 @@ from typing import Final
 from rich.text import Text
 
 from ..histories.event import PHASES, Event, Missing
-from .columns import NO_ANSWER, Column, Owners, columns_of, fitted
+from .columns import PENDING_LABEL, Column, Owners, columns_of, fit_columns
 from .faults import ShownFault
 from .words import counted, plain, shortened
 
@@ -16,7 +16,7 @@ LIGHT: Final = "┌│└"
 HEAVY: Final = "┏┃┗"
 """The start, middle and end characters of an operation of the anomaly; `LIGHT` has those of other operations."""
 
-OPEN: Final = NO_ANSWER[0]
+OPEN: Final = PENDING_LABEL[0]
 """The end character of an indeterminate operation."""
 
 FACTS: Final = "facts"
@@ -61,7 +61,7 @@ class Sheet:
         self._time_width = max(times) + 2 if times and width >= TIMED_MIN else 0
         every = sorted(set(self._of.values()), key=lambda column: str(column.processes[0]).zfill(20))
         available = max(width - len(self._gutter("", "")), TEXT_MIN)
-        self._columns = fitted(every, available) if every else []
+        self._columns = fit_columns(every, available) if every else []
         self.absent = [column for column in every if column not in self._columns]
 
     def has(self, event: Event) -> bool:
@@ -99,7 +99,7 @@ class Sheet:
         """Return the line that marks pending operations, if there are any."""
         if not any(column in self._open for column in self._columns):
             return None
-        cells = [self._through(column, NO_ANSWER) for column in self._columns]
+        cells = [self._through(column, PENDING_LABEL) for column in self._columns]
         line = self._gutter("", "").append_text(Text("  ").join(cells))
         line.rstrip()
         return line

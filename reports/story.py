@@ -20,7 +20,7 @@ def told(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
     If given, `about` replaces the method and the operation count.
     """
     head = StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold"))
-    line = Headed(head, about or basis(verdict), "dim")
+    line = Headed(head, about or format_basis(verdict), "dim")
     anomaly = verdict["anomaly"]
     because = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
     return Passage(line, indented(because), indented([f"note: {note}" for note in verdict["notes"]], "dim"))
@@ -33,7 +33,7 @@ def told_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (plain(subject), "bold")), because)
 
 
-def basis(verdict: Mapping[str, Any]) -> str:
+def format_basis(verdict: Mapping[str, Any]) -> str:
     """Return the basis of a verdict, such as `linearizability of cas-register, by search, 170 operations`."""
     subject = verdict["checker"] + (f" of {verdict['model']}" if verdict.get("model") else "")
     consistency = verdict.get("consistency", "")

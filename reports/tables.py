@@ -17,7 +17,7 @@ from ..harness.campaigns.store import StoredRun
 from ..harness.modules import as_typed
 from .exhaustive import kills_label, kills_notes, stored_search_lines
 from .rows import Rows
-from .words import built, counted, indented, listed, plain, tally, to_type, verdict_word, whole_ms
+from .words import counted, indented, listed, plain, tally, to_type, variant_label, verdict_word, whole_ms
 
 REASONS_SHOWN: Final = 5
 """Maximum number of reasons listed, most frequent first. `--json` has all of them."""
@@ -28,7 +28,7 @@ def claims_table(results: Sequence[ClaimResult], mutants: Sequence[str] = ()) ->
 
     `mutants` are added to the variant names.
     """
-    results = [replace(row, variant=built(row.variant, mutants)) for row in results]
+    results = [replace(row, variant=variant_label(row.variant, mutants)) for row in results]
     widths = (
         max(map(len, (row.id for row in results)), default=0),
         max(map(len, (r.variant for r in results)), default=0),
@@ -119,7 +119,7 @@ def groups_table(groups: Sequence[GroupResult]) -> RenderableType:
 
 def _group(group: GroupResult) -> list[RenderableType]:
     settings = "".join(f", {name} {value}" for name, value in group.settings.items())
-    name = f"{group.system} {built(group.variant, group.mutants)}, {group.workload} under {group.profile}{settings}"
+    name = f"{group.system} {variant_label(group.variant, group.mutants)}, {group.workload} under {group.profile}{settings}"
     share = f"{math.floor(1000 * group.completed / group.runs) / 10:g}%" if group.runs else "none"
     fired = {kind: times for kind, times in group.faults.items() if times}
     never = ", ".join(kind for kind in group.faults if kind not in fired)
@@ -152,7 +152,7 @@ def runs_table(runs: Sequence[StoredRun]) -> RenderableType:
         [
             (
                 f"{run.system}/{run.run}",
-                as_typed(run.variant) if ":" in run.variant else built(run.variant, run.mutants),
+                as_typed(run.variant) if ":" in run.variant else variant_label(run.variant, run.mutants),
                 "" if run.seed is None else str(run.seed),
                 f"{counted(run.operations, 'operation')}, {counted(run.faults, 'fault')}",
                 "in progress, or killed" if run.is_running else _outcomes(run),

@@ -100,7 +100,7 @@ class DrawnHistory:
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
         yield Text("\n").join(self.lines(options.max_width))
 
-    def _is_of_the_world(self, event: Event) -> bool:
+    def _is_fault_or_phase(self, event: Event) -> bool:
         return event.process not in self.history.clients and event.process != RETRIES
 
     def lines(self, width: int) -> list[Text]:
@@ -109,12 +109,12 @@ class DrawnHistory:
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        every = _until_the_last_word(list(self.history))  # events are created lazily, so iterate only once
+        every = _without_trailing_phases(list(self.history))  # events are created lazily, so iterate only once
         owners = _owners(self.history.operations, every, self.view)
-        seen = [event for event in every if event.index in owners or self._is_of_the_world(event)]
+        seen = [event for event in every if event.index in owners or self._is_fault_or_phase(event)]
         events = _with_facts(seen, self.facts)
-        near = _near(events, owners, self.marked, self.view) - (set() if self.view.whole else _monotonous(events))
-        faults = faults_in(event for event in seen if self._is_of_the_world(event) and event.process != PHASES)
+        near = _near(events, owners, self.marked, self.view) - (set() if self.view.whole else _inner_retries(events))
+        faults = faults_in(event for event in seen if self._is_fault_or_phase(event) and event.process != PHASES)
         shown = [event for event in events if event.index in near]
         sheet = Sheet(owners, frozenset(self.marked), shown, faults, width)
         lines = [sheet.heading()]
@@ -126,7 +126,7 @@ class DrawnHistory:
         return lines + [Text(line, style="dim") for line in _left_out(shown, events, sheet)]
 
 
-def _until_the_last_word(events: Sequence[Event]) -> Sequence[Event]:
+def _without_trailing_phases(events: Sequence[Event]) -> Sequence[Event]:
     """Drop the trailing phase events, after which nothing happened."""
     last = max((place for place, event in enumerate(events) if event.process != PHASES), default=-1)
     return events[: max(last, 0) + 1]
@@ -174,7 +174,7 @@ def _with_facts(events: Sequence[Event], facts: Sequence[Note]) -> list[Event]:
     return [*merged, *noted]
 
 
-def _monotonous(events: Sequence[Event]) -> set[int]:
+def _inner_retries(events: Sequence[Event]) -> set[int]:
     """Return the indices of the inner retries in a run of retries by one client; the first and last suffice."""
     rows = zip(events, events[1:], events[2:], strict=False)
     return {row[1].index for row in rows if {(each.process, each.value) for each in row} == {(RETRIES, row[1].value)}}

@@ -43,7 +43,7 @@ def counted(number: int, one: str, many: str = "") -> str:
     return f"{number:,} {one if number == 1 else many or one + 's'}"
 
 
-def built(variant: str, mutants: Iterable[str]) -> str:
+def variant_label(variant: str, mutants: Iterable[str]) -> str:
     """Join a variant and its mutants: `reference+log-not-persisted`."""
     return "+".join((variant, *mutants))
 

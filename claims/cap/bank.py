@@ -31,7 +31,7 @@ from .checkers.simultaneity import Conserved
 
 OPENING: Final = {"a": 10, "b": 10, "c": 10}
 """The initial balances."""
-STRANGER: Final = "x"
+UNKNOWN_ACCOUNT: Final = "x"
 """An account that does not exist."""
 BANK: Final = BankModel(Map(OPENING))
 STEPS_MAX: Final = 200_000
@@ -39,7 +39,7 @@ STEPS_MAX: Final = 200_000
 
 
 def _transfer(rng: Rng, invalid_rate: float) -> dict[str, Any]:
-    accounts = (*OPENING, STRANGER) if rng.random() < invalid_rate else tuple(OPENING)
+    accounts = (*OPENING, UNKNOWN_ACCOUNT) if rng.random() < invalid_rate else tuple(OPENING)
     amount = rng.below(6) - 5 if rng.random() < invalid_rate else 1 + rng.below(12)
     return {"from": rng.choice(accounts), "to": rng.choice(accounts), "amount": amount}
 
@@ -91,7 +91,7 @@ SYSTEM: Final = System(
 )
 
 
-def is_owed_an_answer(operation: Operation, _evidence: Evidence) -> bool:
+def must_succeed(operation: Operation, _evidence: Evidence) -> bool:
     """Return whether an operation must eventually succeed. Invalid transfers may be rejected, and reads need less."""
     call = Call(operation.action, argument=operation.argument)
     return operation.action == "transfer" and any(True for _ in BANK.step(BANK.initial(), call))
@@ -176,7 +176,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="After the faults heal, transfers succeed again.",
         source=f"{GUIDE}: 'If network partition occurs, the system becomes unavailable'",
-        by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=is_owed_an_answer)),
+        by=trials(Progress(bound=consensus_bound_ns, period=longest_election_ns, counts=must_succeed)),
         antecedent=lost_coordinators,
         bound=BOUND,
         must_kill=("never-unlocks",),

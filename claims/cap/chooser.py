@@ -9,11 +9,11 @@ from typing import Final
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
 from ...impl.cap.chooser import CAPSystemChooser
 from ..claim import Claim, Derived, Examination
-from .classes import classes_of, something_is_given_up
+from .classes import check_sacrifices_one, classes_of
 
 GUIDE: Final = "guide, 1, CAP System Chooser"
 
-ANSWERS: Final[Mapping[tuple[bool, bool, bool], str]] = {
+EXPECTED_CHOICES: Final[Mapping[tuple[bool, bool, bool], str]] = {
     (False, False, False): "CA",
     (False, True, False): "CA",
     (True, False, False): "CA",
@@ -25,36 +25,36 @@ ANSWERS: Final[Mapping[tuple[bool, bool, bool], str]] = {
 }
 """The guide's choice for each combination of requirements: consistency, availability and partition tolerance."""
 
-NEEDS: Final = {"bank": CAPSystemChooser(True, False, True), "feed": CAPSystemChooser(False, True, True)}
+REQUIREMENTS: Final = {"bank": CAPSystemChooser(True, False, True), "feed": CAPSystemChooser(False, True, True)}
 """The requirements of these systems according to the guide."""
 
 
-def answer(chooser: CAPSystemChooser) -> str:
+def choice_of(chooser: CAPSystemChooser) -> str:
     """Return the first word of the chooser's result."""
     return chooser.choose_system().partition(" ")[0]
 
 
-def gives_the_answers(chooser: type[CAPSystemChooser]) -> Verdict:
+def check_table(chooser: type[CAPSystemChooser]) -> Verdict:
     """Check a chooser against all eight rows of the guide's table."""
-    for needs, expected in ANSWERS.items():
-        if (given := answer(chooser(*needs))) != expected:
+    for needs, expected in EXPECTED_CHOICES.items():
+        if (given := choice_of(chooser(*needs))) != expected:
             wanted = ", ".join(f"{name} {need}" for name, need in chooser(*needs)._asdict().items())
             story = (f"For {wanted}, the chooser returns {given}.", f"The guide specifies {expected}.")
             return Refuted(Anomaly("wrong-answer", story), checker="chooser")
-    return Upheld(checker="chooser", method="all eight inputs", operations=len(ANSWERS))
+    return Upheld(checker="chooser", method="all eight inputs", operations=len(EXPECTED_CHOICES))
 
 
-def systems_are_as_chosen(found: Mapping[str, Verdict]) -> Verdict:
+def check_measured_classes(found: Mapping[str, Verdict]) -> Verdict:
     """Check that the measured class of each system is the one chosen for its requirements."""
     measured = classes_of(found)
-    for system, needs in NEEDS.items():
-        if system in measured and measured[system] != answer(needs):
+    for system, needs in REQUIREMENTS.items():
+        if system in measured and measured[system] != choice_of(needs):
             story = (
-                f"For the requirements of {system}, the chooser returns {answer(needs)}.",
+                f"For the requirements of {system}, the chooser returns {choice_of(needs)}.",
                 f"The class of {system} measured under partitions is: {measured[system]}.",
             )
             return Refuted(Anomaly("another-class", story), checker="chooser", evidence={"classes": measured})
-    return something_is_given_up(found)
+    return check_sacrifices_one(found)
 
 
 _claim: Final = partial(Claim, chapter="cap")
@@ -64,14 +64,14 @@ CLAIMS: Final = (
         id="cap.chooser_table",
         statement="The chooser returns the guide's result for each of its eight inputs.",
         source=f"{GUIDE}, `ChooseSystem`",
-        by=Examination(examine=lambda _variant, _mutants: gives_the_answers(CAPSystemChooser)),
+        by=Examination(examine=lambda _variant, _mutants: check_table(CAPSystemChooser)),
         must_kill=("swapped-answer",),
     ),
     _claim(
         id="cap.chooser_agrees",
         statement="Under partitions, the bank and the feed behave as the chooser predicts (CP and AP).",
         source=f"{GUIDE}: 'Banking system - needs consistency', 'Social media - needs availability'",
-        by=Derived(claims=tuple(f"cap.experiment.{system}" for system in NEEDS), checker=systems_are_as_chosen),
+        by=Derived(claims=tuple(f"cap.experiment.{system}" for system in REQUIREMENTS), checker=check_measured_classes),
         variants=("reference", "as-written", "as-meant"),
     ),
 )

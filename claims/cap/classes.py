@@ -14,7 +14,7 @@ from ...harness.system import System
 from ...histories.evidence import Evidence
 from ..claim import Claim, Examination
 from ..parameters import client_timeout_ns
-from .checkers.availability import Availability, Cap, cap
+from .checkers.availability import Availability, CapResult, cap
 
 CLAIM_PREFIX: Final = "cap.experiment."
 
@@ -30,7 +30,7 @@ CLASSES: Final[Mapping[frozenset[str], str]] = {
 
 
 @dataclass(frozen=True)
-class GivenUp:
+class CapExperiment:
     """An examination that measures what a system sacrifices during a partition, and thus its class.
 
     The verdict is undecided if a run seems to preserve both properties. CAP rules that out, so the experiment is
@@ -58,7 +58,7 @@ class GivenUp:
             undecided_reason = undecided_reason or result.reason
             verdicts["consistency"].append(result.consistency)
             verdicts["availability"].append(result.availability)
-            for name, explanation in losses(result).items():
+            for name, explanation in find_violations(result).items():
                 violations.setdefault(name, {"seed": seed, "story": explanation})
         if not violations:
             return Undecided(reason=undecided_reason, checker="cap")
@@ -77,7 +77,7 @@ def _is_preserved(verdicts: Sequence[Verdict]) -> bool:
     return bool(relevant) and all(isinstance(each, Upheld) for each in relevant)
 
 
-def losses(result: Cap) -> dict[str, list[str]]:
+def find_violations(result: CapResult) -> dict[str, list[str]]:
     """Return an explanation for each property that a run violated. A timeout counts as unavailable, however early."""
     verdicts = (("consistency", result.consistency), ("availability", result.availability))
     found = {name: list(verdict.anomaly.story) for name, verdict in verdicts if isinstance(verdict, Refuted)}
@@ -89,7 +89,7 @@ def losses(result: Cap) -> dict[str, list[str]]:
     return found
 
 
-def answers_in_time(evidence: Evidence) -> Verdict:
+def check_availability(evidence: Evidence) -> Verdict:
     """Check that every request for a live node succeeded within the client timeout."""
     return Availability(bound_ns=client_timeout_ns(evidence), nodes=evidence.trace.nodes)(evidence)
 
@@ -104,7 +104,7 @@ def class_claims(system: System) -> tuple[Claim, ...]:
             chapter="cap",
             statement=f"During a partition, {system.name} sacrifices consistency or availability.",
             source="guide, 1: 'When a network partition occurs (nodes can't communicate), you must choose'",
-            by=Examination(examine=GivenUp(system)),
+            by=Examination(examine=CapExperiment(system)),
             variants=tuple(system.variants),
         ),
     )
@@ -116,7 +116,7 @@ def classes_of(found: Mapping[str, Verdict]) -> dict[str, str]:
     return {system: str(evidence["class"]) for system, evidence in measured.items() if "class" in evidence}
 
 
-def something_is_given_up(found: Mapping[str, Verdict]) -> Verdict:
+def check_sacrifices_one(found: Mapping[str, Verdict]) -> Verdict:
     """Return Upheld with the class of each system, or Undecided if the class of some system is unknown."""
     undecided = next((verdict for verdict in found.values() if isinstance(verdict, Undecided)), None)
     measured = classes_of(found)

@@ -29,7 +29,7 @@ from ...specs.objects import AppendList
 from ..claim import Claim, Trials
 from ..parameters import USUAL_FAULTS, setting
 from .checkers.copies import CopiesExpire
-from .classes import answers_in_time
+from .classes import check_availability
 from .risks import acknowledged_in_cuts, crashes_after
 
 ANTI_ENTROPY_NS: Final = 50 * MS
@@ -105,23 +105,23 @@ SYSTEM: Final = System(
 # --- checkers
 
 
-def fetched(evidence: Evidence) -> History:
+def without_cached_reads(evidence: Evidence) -> History:
     """Return the history without the reads that were served from the client's cache, since no node produced them."""
     copies = {(note.time, identity(note.fact("key"))) for note in evidence.trace.of_kind("recalled")}
     operations = evidence.history.operations
     return evidence.history.without(each for each in operations if (each.completed_ns, identity(each.key)) in copies)
 
 
-def spread_everywhere(evidence: Evidence) -> Verdict:
+def check_convergence(evidence: Evidence) -> Verdict:
     """Check that the final reads include every post that a surviving node acknowledged."""
-    history = fetched(evidence)
+    history = without_cached_reads(evidence)
     lost = Timeline(evidence).forsaken
     return Lossless(adds=("post",)).check(history.without(op for op in posts(history) if op.node in lost))
 
 
-def outlives_its_node(evidence: Evidence) -> Verdict:
+def check_survives_node_loss(evidence: Evidence) -> Verdict:
     """Check that the final reads include every post that was read, and was acknowledged by a permanently crashed node."""
-    history = fetched(evidence)
+    history = without_cached_reads(evidence)
     lost = Timeline(evidence).forsaken
     seen = {identity(text) for op in history.operations if isinstance(op.result, tuple) for text in op.result}
     others = (op for op in posts(history) if op.node not in lost or identity(op.argument) not in seen)
@@ -134,19 +134,19 @@ def posts(history: History) -> list[Operation]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Kept:
+class PostsRetained:
     """Checks that each node shows the posts that it acknowledged; with `own`, only to their authors."""
 
     own: bool = False
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the verdict."""
-        return Retained(adds=("post",), own=self.own).check(fetched(evidence))
+        return Retained(adds=("post",), own=self.own).check(without_cached_reads(evidence))
 
 
-def alike(evidence: Evidence) -> Verdict:
+def check_same_feeds(evidence: Evidence) -> Verdict:
     """Check that a post that was read or acknowledged appears in all later reads."""
-    verdict = SetFull(adds=("post",), linearizable=True).check(fetched(evidence))
+    verdict = SetFull(adds=("post",), linearizable=True).check(without_cached_reads(evidence))
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "never-read":
         return Undecided("no read returned the post, so the feeds did not differ", checker=verdict.checker)
     return verdict
@@ -185,7 +185,7 @@ CLAIMS: Final = (
         id="feed.available",
         statement="A client that can reach a live node gets a response in time, even during a partition.",
         source=f"{GUIDE}: 'AP System: Prioritizes Availability over Consistency'",
-        by=trials(answers_in_time, workload="experiment", faults="partition"),
+        by=trials(check_availability, workload="experiment", faults="partition"),
         must_kill=("waits-for-majority",),
     ),
     _claim(
@@ -193,7 +193,7 @@ CLAIMS: Final = (
         kind="eventually",
         statement="Every acknowledged post eventually appears at all nodes.",
         source="guide, 5, What is Eventual Consistency: 'the system will eventually become consistent'",
-        by=trials(spread_everywhere),
+        by=trials(check_convergence),
         antecedent=posts_in_cuts,
         bound="10 anti-entropy periods plus 4 maximum message delays after the faults heal",
         must_kill=("no-anti-entropy",),
@@ -202,7 +202,7 @@ CLAIMS: Final = (
         id="feed.survives_restart",
         statement="An acknowledged post survives a crash and restart of its node.",
         source=f"{GUIDE}, `AddPost`, which returns no error",
-        by=trials(Kept()),
+        by=trials(PostsRetained()),
         antecedent=crashes_after_posts,
         must_kill=("acknowledges-before-sync",),
     ),
@@ -211,7 +211,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="A post can be lost if the only node that stores it crashes permanently.",
         source="a consequence of acknowledging before replicating; not stated in the guide",
-        by=trials(outlives_its_node),
+        by=trials(check_survives_node_loss),
         variants=STORING,
     ),
     _claim(
@@ -219,7 +219,7 @@ CLAIMS: Final = (
         kind="sometimes",
         statement="Users can see different feeds.",
         source=f"{GUIDE}: 'Users might see slightly different feeds, but the system remains available'",
-        by=trials(alike),
+        by=trials(check_same_feeds),
         variants=STORING,
     ),
     _claim(
@@ -238,7 +238,7 @@ CLAIMS: Final = (
         id="feed.read_your_writes",
         statement="In a session pinned to one node, users see their own posts.",
         source="a common expectation of a feed; not stated in the guide",
-        by=trials(Kept(own=True)),
+        by=trials(PostsRetained(own=True)),
         must_kill=("reads-old-snapshot",),
     ),
 )

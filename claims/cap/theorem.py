@@ -12,13 +12,13 @@ from ...specs.objects import AppendList, KeyValue
 from ..claim import Claim, Derived, Trials
 from .checkers.availability import SilentWithoutQuorum
 from .checkers.simultaneity import Simultaneous
-from .classes import answers_in_time, classes_of, something_is_given_up
+from .classes import check_availability, check_sacrifices_one, classes_of
 
 GUIDE: Final = "guide, 1, Why Only Two Out of Three"
 MUST_CHOOSE: Final = f"{GUIDE}: 'When a network partition occurs (nodes can't communicate), you must choose'"
 
 
-def no_more_is_given_up(found: Mapping[str, Verdict]) -> Verdict:
+def check_preserves_one(found: Mapping[str, Verdict]) -> Verdict:
     """Check that no system sacrifices both properties. CAP does not promise this: it only rules out preserving both."""
     measured = classes_of(found)
     neither = [name for name, measured_class in measured.items() if measured_class == "neither"]
@@ -31,7 +31,7 @@ def no_more_is_given_up(found: Mapping[str, Verdict]) -> Verdict:
             *(f"  {line}" for line in given_up["availability"]["story"]),
         )
         return Refuted(Anomaly("neither", story), checker="cap", evidence={"classes": measured})
-    return something_is_given_up(found)
+    return check_sacrifices_one(found)
 
 
 _claim: Final = partial(Claim, chapter="cap")
@@ -43,14 +43,14 @@ CLAIMS: Final = (
         id="cap.experiment",
         statement="During a partition, every system sacrifices consistency or availability.",
         source=MUST_CHOOSE,
-        by=Derived(claims=("cap.experiment.*",), checker=something_is_given_up),
+        by=Derived(claims=("cap.experiment.*",), checker=check_sacrifices_one),
         variants=("reference", "as-written", "as-meant"),
     ),
     _claim(
         id="cap.must_choose",
         statement="Every system is either CP or AP: none loses both properties during a partition.",
         source=MUST_CHOOSE,
-        by=Derived(claims=("cap.experiment.*",), checker=no_more_is_given_up),
+        by=Derived(claims=("cap.experiment.*",), checker=check_preserves_one),
         variants=("as-stated",),
         required=False,
     ),
@@ -83,7 +83,7 @@ CLAIMS: Final = (
         statement="A single node, which cannot be partitioned, is both linearizable and available.",
         source="guide, 1, `ChooseSystem`: 'CA System - Single node database'",
         by=_of_raft(
-            all_of(on_history(Linearizable(KeyValue())), answers_in_time), settings={"sessions_max": 1000}, nodes=1
+            all_of(on_history(Linearizable(KeyValue())), check_availability), settings={"sessions_max": 1000}, nodes=1
         ),
         must_kill=("reads-cache",),
     ),

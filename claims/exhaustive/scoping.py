@@ -24,7 +24,7 @@ from ..registry import Registry
 from .scope import Scope
 from .shipped import SCOPES
 
-DRAWN: Final = {"clients": 2, "operations": 2}
+DEFAULT_SIZES: Final = {"clients": 2, "operations": 2}
 """Default numbers of clients and operations to draw from the workload if a scope lists no operations."""
 
 
@@ -146,7 +146,7 @@ def scoped(
             f"{', '.join(names)} differ in workload, settings or nodes; name them one at a time with --claim"
         )
     by, budget = trials[0], system.budget
-    limits = _checked({**scope.bounds, **(bounds or {})}, scope)
+    limits = _validate_bounds({**scope.bounds, **(bounds or {})}, scope)
     nodes = limits.pop("nodes", by.nodes or min(system.sizes, key=lambda size: abs(size - 3)))
     is_crashed = all("crash" in kinds_within(budget, variant, each.faults, beyond_budget=False) for each in trials)
     limits.setdefault(
@@ -160,8 +160,8 @@ def scoped(
         nodes=nodes,
         settings={**variant.settings, **by.settings, **scope.settings},
     )
-    sizes = {name: limits.pop(name, size) for name, size in DRAWN.items()}
-    operations = _drawn(system, plan, **sizes) if scope.clients is None else _named(scope, plan)
+    sizes = {name: limits.pop(name, size) for name, size in DEFAULT_SIZES.items()}
+    operations = _draw_operations(system, plan, **sizes) if scope.clients is None else _listed_operations(scope, plan)
     return Scoped(
         system=system,
         origin=registry.origin_of(system.name),
@@ -173,22 +173,22 @@ def scoped(
     )
 
 
-def _checked(bounds: dict[str, int], scope: Scope) -> dict[str, int]:
-    known = ("nodes", *DRAWN, *ScheduleBounds.__struct_fields__)
+def _validate_bounds(bounds: dict[str, int], scope: Scope) -> dict[str, int]:
+    known = ("nodes", *DEFAULT_SIZES, *ScheduleBounds.__struct_fields__)
     for name, bound in bounds.items():
         if name not in known:
             raise no_such("bound", name, known)
         least = int(name in {"nodes", "clients"})
         if type(bound) is not int or bound < least:
             raise UsageError(f"the bound on {name} is {bound!r}; use an integer, {least} or more")
-        if name in DRAWN and scope.clients is not None:
+        if name in DEFAULT_SIZES and scope.clients is not None:
             raise UsageError(
                 f"scope {scope.name} lists its own {name}; pass --scope small to draw them from the workload"
             )
     return bounds
 
 
-def _named(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
+def _listed_operations(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
     found = []
     for client, invocations in enumerate(scope.clients or ()):
         if not isinstance(invocations, Sequence) or not all(isinstance(each, Invocation) for each in invocations):
@@ -200,7 +200,9 @@ def _named(scope: Scope, plan: ScheduledPlan) -> tuple[PlannedOperation, ...]:
     return tuple(found)
 
 
-def _drawn(system: System, plan: ScheduledPlan, *, clients: int, operations: int) -> tuple[PlannedOperation, ...]:
+def _draw_operations(
+    system: System, plan: ScheduledPlan, *, clients: int, operations: int
+) -> tuple[PlannedOperation, ...]:
     """Draw operations that are likely to conflict: alternating reads and writes of the busiest key, at any node."""
     arguments = {name: getattr(plan, name) for name in ("variant", "workload", "seed", "nodes", "settings")}
     drawn = generate_plan(system, **arguments).operations

@@ -71,11 +71,11 @@ class Options:
     seed: int = 0
     engine: Engine = field(default_factory=Inline)
     store: Store | None = None
-    budget_s: float | None = None
+    time_limit_s: float | None = None
     progress: Report = lambda _: None
     keeps_going: bool = False
     results: Path | None = None
-    minimises: bool = True
+    shrinks: bool = True
     share_min: float = 0.0
     counts_states: bool = False
     is_guided: bool = False

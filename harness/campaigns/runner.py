@@ -22,17 +22,17 @@ from .options import CampaignProgress, Options
 from .run_group import RunGroup, RunResult
 from .store import clear_running
 
-CHECKED_AT_ONCE: Final = 24
+GROUPS_PER_CHECK: Final = 24
 """Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""
 
-MINIMISING_PATIENCE: Final = 30
+SHRINK_TIMEOUT_FACTOR: Final = 30
 """Timeout for shrinking, as a multiple of the timeout of one run: an hour. Shrinking takes thousands of runs."""
 
-MINIMISED_MAX: Final = 5
+SHRUNK_MAX: Final = 5
 """Maximum number of failures that `--keep-going` shrinks. It takes the first of each claim and anomaly kind."""
 
 
-TOLD_MAX: Final = 3
+ANNOUNCED_MAX: Final = 3
 """Maximum number of systems for which a failure is announced before the end."""
 
 
@@ -53,11 +53,11 @@ class Runner:
     def __init__(self, options: Options) -> None:
         self.options, self.cut_short, self.is_interrupted = options, "", False
         self._engine, self._report = options.engine, options.progress
-        self._deadline = None if options.budget_s is None else time.time() + options.budget_s
+        self._deadline = None if options.time_limit_s is None else time.time() + options.time_limit_s
         self._then: dict[str, Callable[[Any], None]] = {}
         self._needed: set[str] = set()
-        self._told = CampaignProgress(0, 0, "")
-        self._heard_of: set[str] = set()
+        self._progress = CampaignProgress(0, 0, "")
+        self._announced: set[str] = set()
         self._activities: dict[str, str] = {}
 
     def __enter__(self) -> Self:
@@ -81,18 +81,18 @@ class Runner:
         number: int,
         then: Callable[[Any], None],
         *,
-        patience: int = 1,
+        timeout_factor: int = 1,
         is_needed: bool = True,
     ) -> None:
         """Submit an auxiliary job ahead of all others, in the current or next round. `then` receives its result.
 
         Raises (from the round):
-            UsageError: The job killed its worker, or took `patience` times the timeout of a run.
+            UsageError: The job killed its worker, or took `timeout_factor` times the timeout of a run.
             NoWorkers: No workers are left, and the verdicts depend on this job.
         """
         self._then[key] = then
         self._needed |= {key} if is_needed else set()
-        self._engine.submit(Job(key, work, (number,), patience), first=True)
+        self._engine.submit(Job(key, work, (number,), timeout_factor), first=True)
 
     def check(self, groups: Sequence[RunGroup]) -> dict[str, str]:
         """Submit jobs that check that the first seed of each group gives the same run every time.
@@ -101,11 +101,11 @@ class Runner:
             A dictionary that receives the digests of these runs by group name when the jobs finish.
         """
         digests: dict[str, str] = {}
-        for at in range(0, len(groups), CHECKED_AT_ONCE):
-            batch = tuple(groups[at : at + CHECKED_AT_ONCE])
+        for at in range(0, len(groups), GROUPS_PER_CHECK):
+            batch = tuple(groups[at : at + GROUPS_PER_CHECK])
             key = f"checking the determinism of {batch[0].name}"
             self._activities[key] = "checking determinism"
-            self.also(key, partial(_checked, batch), self.options.seed, digests.update)
+            self.also(key, partial(_check_determinism, batch), self.options.seed, digests.update)
         return digests
 
     def run(self, campaigns: Sequence[Campaign]) -> None:
@@ -116,10 +116,10 @@ class Runner:
 
         def failed(campaign: Campaign, claim: str, kind: str) -> None:
             system = campaign.group.system.name
-            if claim in campaign.refuted and len(self._heard_of) < TOLD_MAX and system not in self._heard_of:
-                self._heard_of.add(system)
-                self._tell_of(campaign, claim, kind)
-            self._minimise(campaign, claim, kind)
+            if claim in campaign.refuted and len(self._announced) < ANNOUNCED_MAX and system not in self._announced:
+                self._announced.add(system)
+                self._announce(campaign, claim, kind)
+            self._shrink(campaign, claim, kind)
 
         while any(not campaign.is_over for campaign in campaigns) and not self.cut_short:
             self._round(campaigns, failed)
@@ -130,8 +130,8 @@ class Runner:
         while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self.cut_short):
             self._round(campaigns)
         for failure in _failures(campaigns)[:1]:
-            self._keep_as_found(*failure)
-            self._minimise(*failure)
+            self._save_original(*failure)
+            self._shrink(*failure)
         self.finish()
 
     def run_to_end(self, campaigns: Sequence[Campaign], journal: Journal | None = None) -> None:
@@ -146,9 +146,9 @@ class Runner:
         self.finish()
         if journal is not None:
             self._resume(campaigns, journal, digests)
-        self._sweep(campaigns, journal)
-        for failure in _failures(campaigns)[:MINIMISED_MAX] if self.options.minimises else ():
-            self._minimise(*failure)
+        self._run_remaining_seeds(campaigns, journal)
+        for failure in _failures(campaigns)[:SHRUNK_MAX] if self.options.shrinks else ():
+            self._shrink(*failure)
         self.finish()
 
     def finish(self) -> None:
@@ -163,7 +163,7 @@ class Runner:
         for campaign in under_way.values():
             self._engine.submit(campaign.next_round())
         if self._then and not under_way:
-            self._report(msgspec.structs.replace(self._told, doing=self._activity(next(iter(self._then)), ())))
+            self._report(msgspec.structs.replace(self._progress, doing=self._activity(next(iter(self._then)), ())))
         for done in self._completed():
             if done.key in under_way:
                 campaign = under_way[done.key]
@@ -172,9 +172,9 @@ class Runner:
                 if campaign.is_over:
                     self._engine.cancel(done.key)
             else:
-                self._hand_over(done)
-            self._check_budget(under_way)
-            self._tell(campaigns, done)
+                self._finish_job(done)
+            self._check_time_limit(under_way)
+            self._report_progress(campaigns, done)
 
     def _completed(self) -> Iterator[Done]:
         """Yield finished work until there is no work or no worker left.
@@ -189,13 +189,13 @@ class Runner:
                 raise
             if self.cut_short != str(error):
                 news = f"{error}; stopping with partial results"
-                self._report(msgspec.structs.replace(self._told, news=news))
+                self._report(msgspec.structs.replace(self._progress, news=news))
             self.cut_short = str(error)
 
     def _resume(self, campaigns: Sequence[Campaign], journal: Journal, digests: Mapping[str, str]) -> None:
         """Load the results in a journal, after checking that the systems still produce the same first runs."""
         for line in journal.read():
-            _settle(campaigns, line.seed, line.runs, line.lost)
+            _distribute(campaigns, line.seed, line.runs, line.lost)
         for campaign in campaigns:
             if campaign.first_digest not in {"", digests[campaign.group.name]}:
                 raise UsageError(
@@ -203,9 +203,9 @@ class Runner:
                     "use another file, or remove this one"
                 )
         resumed = sum(campaign.taken for campaign in campaigns)
-        self._told = msgspec.structs.replace(self._told, resumed=resumed)
+        self._progress = msgspec.structs.replace(self._progress, resumed=resumed)
 
-    def _sweep(self, campaigns: Sequence[Campaign], journal: Journal | None) -> None:
+    def _run_remaining_seeds(self, campaigns: Sequence[Campaign], journal: Journal | None) -> None:
         """Run all remaining seeds, and record them in order so that the journal has no gaps."""
         if self.cut_short:
             return
@@ -218,11 +218,11 @@ class Runner:
             while not first.is_over and (due := early.pop(first.seeds[first.taken], None)):
                 if journal:
                     journal.write(due)
-                _settle(campaigns, due.seed, due.result, due.lost)
-            self._check_budget([first.group.name])
-            self._tell(campaigns, done)
+                _distribute(campaigns, due.seed, due.result, due.lost)
+            self._check_time_limit([first.group.name])
+            self._report_progress(campaigns, done)
 
-    def _keep_as_found(self, campaign: Campaign, claim: str, kind: str) -> None:
+    def _save_original(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Save and announce the first failure of this kind before shrinking it, which may take long."""
         seed = campaign.tallies[claim].failures[kind]
 
@@ -231,7 +231,7 @@ class Runner:
             what = found.story[0].rstrip(":.") if found.story else kind
             where = f"; the original run is saved in {as_typed(found.folder)}" if found.folder else ""
             news = f"{claim} failed in run {1 + campaign.seeds.index(seed):,}: {what}. Shrinking{where}"
-            self._report(msgspec.structs.replace(self._told, news=news))
+            self._report(msgspec.structs.replace(self._progress, news=news))
 
         group = replace(campaign.group, store=None)
         work = partial(as_found, group, claim, kind, self.options.store)
@@ -240,20 +240,20 @@ class Runner:
         self.also(key, work, seed, announce, is_needed=False)
         self.finish()
 
-    def _tell_of(self, campaign: Campaign, claim: str, kind: str) -> None:
+    def _announce(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Announce the first sentence of a failure's explanation as soon as it is available."""
         group = replace(campaign.group, store=None)
 
         def announce(found: Minimal) -> None:
             what = found.story[0].rstrip(":.") if found.story else kind
-            self._report(msgspec.structs.replace(self._told, news=f"{_subject(group)} violates {claim}: {what}"))
+            self._report(msgspec.structs.replace(self._progress, news=f"{_subject(group)} violates {claim}: {what}"))
 
         work = partial(as_found, group, claim, kind, None)
         key = f"explaining {kind} of {claim} of {group.name}"
         self._activities[key] = f"explaining a failure of {_subject(group)}"
         self.also(key, work, campaign.tallies[claim].failures[kind], announce, is_needed=False)
 
-    def _minimise(self, campaign: Campaign, claim: str, kind: str) -> None:
+    def _shrink(self, campaign: Campaign, claim: str, kind: str) -> None:
         """Submit a job that shrinks the first failure of this kind."""
         group = replace(campaign.group, store=None)  # only the last of the many runs is saved
         work = partial(minimise, group, claim, kind, self.options.store, until=self._deadline)
@@ -261,15 +261,15 @@ class Runner:
         self._activities[key] = f"shrinking a run of {_subject(group)}"
         seed = campaign.tallies[claim].failures[kind]
         then = partial(campaign.minimal.__setitem__, (claim, kind))
-        self.also(key, work, seed, then, patience=MINIMISING_PATIENCE, is_needed=False)
+        self.also(key, work, seed, then, timeout_factor=SHRINK_TIMEOUT_FACTOR, is_needed=False)
 
-    def _hand_over(self, done: Done) -> None:
+    def _finish_job(self, done: Done) -> None:
         if done.lost:
             raise UsageError(f"{done.key}: {done.lost}. Check whether a node loops forever or exits the process")
         self._needed.discard(done.key)
         self._then.pop(done.key)(done.result)
 
-    def _check_budget(self, under_way: Iterable[str]) -> None:
+    def _check_time_limit(self, under_way: Iterable[str]) -> None:
         if self._deadline is not None and time.time() > self._deadline and not self.cut_short:
             self.cut_short = "the time limit was reached"
             for key in under_way:
@@ -280,25 +280,25 @@ class Runner:
         running = (f"running {_subject(each.group)}" for each in campaigns if each.group.name == key)
         return next(running, self._activities.get(key, key))
 
-    def _tell(self, campaigns: Sequence[Campaign], done: Done) -> None:
-        self._told = msgspec.structs.replace(self._told, doing=self._activity(done.key, campaigns))
+    def _report_progress(self, campaigns: Sequence[Campaign], done: Done) -> None:
+        self._progress = msgspec.structs.replace(self._progress, doing=self._activity(done.key, campaigns))
         if campaigns:
             # Start from the previous report, so that refutations by corpus plans remain when the seeds begin.
-            failures = {subject: dict(claims) for subject, claims in self._told.failures.items()}
+            failures = {subject: dict(claims) for subject, claims in self._progress.failures.items()}
             for campaign in campaigns:
                 for claim, tally in campaign.refuted.items():
                     failures.setdefault(_subject(campaign.group), {})[claim] = tally.refuted.total()
             taken = sum(campaign.taken for campaign in campaigns)
             planned = sum(campaign.planned for campaign in campaigns)
-            self._told = msgspec.structs.replace(self._told, done=taken, planned=planned, failures=failures)
-        self._report(self._told)
+            self._progress = msgspec.structs.replace(self._progress, done=taken, planned=planned, failures=failures)
+        self._report(self._progress)
 
 
 def _subject(group: RunGroup) -> str:
     return f"{group.system.name} {'+'.join((group.variant, *group.mutants))}"
 
 
-def _checked(groups: Sequence[RunGroup], seed: int) -> dict[str, str]:
+def _check_determinism(groups: Sequence[RunGroup], seed: int) -> dict[str, str]:
     """Return the digest of this seed's run by group name, after repeating the run here and in a fresh process.
 
     Raises:
@@ -312,7 +312,7 @@ def _results(works: Sequence[Callable[[int], RunResult]], seed: int) -> tuple[Ru
     return tuple(work(seed) for work in works)
 
 
-def _settle(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResult] | None, lost: str) -> None:
+def _distribute(campaigns: Sequence[Campaign], seed: int, results: Sequence[RunResult] | None, lost: str) -> None:
     """Pass each campaign its part of a seed's results."""
     for number, campaign in enumerate(campaigns):
         for _ in campaign.take(

@@ -12,7 +12,7 @@ from typing import Final
 
 from ..modules import import_origin
 
-ROOMS: Final = ("impl", "histories", "specs", "checkers", "harness", "claims")
+RUNTIME_PACKAGES: Final = ("impl", "histories", "specs", "checkers", "harness", "claims")
 """The packages of upheld that take part in running and checking."""
 
 INSTALLED: Final = "site-packages"
@@ -31,17 +31,17 @@ def code_digest(origins: Iterable[str]) -> str:
 def _sources(origins: Sequence[str]) -> Iterator[tuple[str, Path]]:
     """Yield each source file with a name that does not depend on its location."""
     package = Path(__file__).parents[2]
-    for subpackage in ROOMS:
+    for subpackage in RUNTIME_PACKAGES:
         for path in sorted((package / subpackage).rglob("*.py")):
             yield path.relative_to(package).as_posix(), path
     for origin in origins:
         if origin.endswith(".py"):
-            yield from ((path.name, path) for path in _neighbours(Path(origin)))
+            yield from ((path.name, path) for path in _local_imports(Path(origin)))
         elif (spec := importlib.util.find_spec(origin)) is not None and spec.origin is not None:
             yield origin, Path(spec.origin)
 
 
-def _neighbours(file: Path) -> list[Path]:
+def _local_imports(file: Path) -> list[Path]:
     """Return a file and the files in its folder that it imports from, transitively."""
     found, waiting = {file}, [import_origin(str(file))]
     while waiting:

@@ -18,8 +18,8 @@ from ...histories.event import repeats
 from ...histories.values import to_json
 from ..exhibit import Exhibit
 from ..findings import describe_variant
-from ..story import basis
-from ..words import built, counted
+from ..story import format_basis
+from ..words import counted, variant_label
 from .drawing import drawing
 
 ORDERED_MIN: Final = 3
@@ -61,7 +61,7 @@ class Case:
     data: str
 
     @property
-    def gravity(self) -> int:
+    def sort_key(self) -> int:
         """The sort key: refuted first, then undecided."""
         return ("refuted", "undecided", "upheld").index(self.word)
 
@@ -101,7 +101,7 @@ def _case(name: str, item: Exhibit, claims_by_id: Mapping[str, Claim | ClaimResu
         subtitle=", ".join([*claims, _made_of(item)]),
         variants=_variants(item, claims_by_id),
         word=worst(verdict["word"] for verdict in verdicts),
-        verdicts=_stories(explained),
+        verdicts=_merge_duplicates(explained),
         others={
             word: [verdict["name"] for verdict in verdicts if verdict not in explained and verdict["word"] == word]
             for word in ("upheld", "undecided")
@@ -118,7 +118,10 @@ def _made_of(item: Exhibit) -> str:
         return f"{item.path}, {counted(len(item.history.pairing), 'operation')}"
     sizes = zip((plan.nodes, *plan.size), ("node", "operation", "fault"), strict=True)
     return ", ".join(
-        [f"{plan.system} {built(plan.variant, plan.mutants)}", *(counted(size, name) for size, name in sizes if size)]
+        [
+            f"{plan.system} {variant_label(plan.variant, plan.mutants)}",
+            *(counted(size, name) for size, name in sizes if size),
+        ]
     )
 
 
@@ -144,7 +147,7 @@ def _verdict(
         "name": claim or described.get("consistency") or described["checker"],
         "has_anomaly": described["anomaly"] is not None,
         "word": "upheld" if is_shown else described["verdict"],
-        "subject": f"this run is a witness: {basis(described)}" if is_shown else basis(described),
+        "subject": f"this run is a witness: {format_basis(described)}" if is_shown else format_basis(described),
         "story": [{"text": line.strip(), "quoted": line.startswith(" ")} for line in lines],
         "order": _in_order(anomaly.get("order", []), item),
         "graph": list(_graph(anomaly.get("graph", []), item)),
@@ -152,7 +155,7 @@ def _verdict(
     }
 
 
-def _stories(verdicts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+def _merge_duplicates(verdicts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """Merge verdicts that have the same explanation, listing the names of the merged ones under `alike`."""
     found: dict[str, dict[str, Any]] = {}
     for verdict in verdicts:

@@ -18,13 +18,13 @@ from ...histories.values import Value, thaw, to_json
 from ..columns import RETRIES
 from ..exhibit import Exhibit
 from ..faults import faults_in
+from .escaping import visible
 from .steps import Lanes, PageSteps
-from .texts import visible
 
 
 def drawing(exhibit: Exhibit) -> dict[str, Any]:
     """Return the data of a diagram as JSON values."""
-    return _Drawing(exhibit).told()
+    return _Drawing(exhibit).to_json()
 
 
 class _Drawing:
@@ -36,7 +36,7 @@ class _Drawing:
         self.steps = PageSteps(exhibit.history, exhibit.trace)
         self.texts = Table()
 
-    def told(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         times, index = self.steps.times, self.steps.index
         is_plain = not self.steps.notes and bool((index == np.arange(len(index))).all())
         return {

@@ -17,8 +17,8 @@ from ..partitions import CAPTION, partition_rows
 from ..words import SIGNS, tally
 from .cases import Case, cases_of
 from .claims import chapters_of
-from .opening import finding_sections, headline, undecided_section, variant_legend
-from .texts import exact, finalized
+from .escaping import exact, finalized
+from .summary import finding_sections, headline, undecided_section, variant_legend
 
 HERE: Final = Path(__file__).parent
 SCRIPTS: Final = (

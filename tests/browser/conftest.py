@@ -17,7 +17,7 @@ from upheld.checkers.verdict import describe
 from upheld.claims.registry import open_registry
 from upheld.claims.verification import replay
 from upheld.harness.campaigns.store import Store
-from upheld.reports.exhibit import Exhibit, exhibits_of
+from upheld.reports.exhibit import Exhibit, load_runs
 from upheld.reports.page.write import report_on, report_on_claims
 
 CORPUS = Path(__file__).resolve().parents[2] / "histories" / "corpus"
@@ -67,7 +67,7 @@ def claims(tmp_path_factory: pytest.TempPathFactory) -> Path:
         replayed = replay(CORPUS / f"{name}.plan.json", open_registry(), store)
         path = str(store.find("latest") / "history.jsonl")
         rows += [replace(row, history=path, replay="upheld replay plan.json") for row in replayed.results]
-    return written(folder, report_on_claims(rows, exhibits_of(rows)))
+    return written(folder, report_on_claims(rows, load_runs(rows)))
 
 
 @pytest.fixture(scope="session")

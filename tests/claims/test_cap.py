@@ -8,8 +8,8 @@ import pytest
 
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.claims.cap import feed
-from upheld.claims.cap.classes import GivenUp, class_claims, something_is_given_up
-from upheld.claims.cap.theorem import no_more_is_given_up
+from upheld.claims.cap.classes import CapExperiment, check_sacrifices_one, class_claims
+from upheld.claims.cap.theorem import check_preserves_one
 from upheld.claims.consensus import multipaxos, raft
 from upheld.claims.convergence import chat
 from upheld.claims.groups import run_groups
@@ -37,7 +37,7 @@ from upheld.specs.objects import AppendList
     ids=lambda part: part.name if isinstance(part, System) else str(part),
 )
 def test_a_system_is_of_the_class_that_it_shows(system: System, variant: str, kept: str) -> None:
-    verdict = GivenUp(system)(variant)
+    verdict = CapExperiment(system)(variant)
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["class"] == kept
 
@@ -45,7 +45,7 @@ def test_a_system_is_of_the_class_that_it_shows(system: System, variant: str, ke
 def test_an_experiment_that_seems_to_show_both_is_defective() -> None:
     read = Invocation("read")
     blind = replace(chat.SYSTEM, experiment=Experiment(write=read, read=read, model=AppendList("send")))
-    verdict = GivenUp(blind)("reference")
+    verdict = CapExperiment(blind)("reference")
     assert isinstance(verdict, Undecided)
     assert "the experiment was defective" in verdict.reason
 
@@ -56,12 +56,12 @@ def test_a_careless_system_refutes_that_one_must_choose_and_shows_both_losses() 
         "cap.experiment.store": Upheld(evidence={"class": "CP"}),
         "cap.experiment.shop": Upheld(evidence={"class": "neither", "given_up": lost}),
     }
-    assert isinstance(something_is_given_up(found), Upheld)
-    verdict = no_more_is_given_up(found)
+    assert isinstance(check_sacrifices_one(found), Upheld)
+    verdict = check_preserves_one(found)
     assert isinstance(verdict, Refuted)
     assert [line.strip() for line in verdict.anomaly.story[1::2]] == ["a stale read", "no answer"]
     del found["cap.experiment.shop"]
-    assert isinstance(no_more_is_given_up(found), Upheld)
+    assert isinstance(check_preserves_one(found), Upheld)
 
 
 @pytest.mark.parametrize(

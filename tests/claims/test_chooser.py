@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
-from upheld.claims.cap.chooser import gives_the_answers, systems_are_as_chosen
+from upheld.claims.cap.chooser import check_measured_classes, check_table
 from upheld.impl.cap.chooser import CAPSystemChooser, SwappedAnswer
 
 
@@ -12,15 +12,15 @@ def of_class(kept: str) -> Upheld:
 
 
 def test_the_chooser_gives_the_guides_answers_and_its_mutant_does_not() -> None:
-    assert isinstance(gives_the_answers(CAPSystemChooser), Upheld)
-    verdict = gives_the_answers(SwappedAnswer)
+    assert isinstance(check_table(CAPSystemChooser), Upheld)
+    verdict = check_table(SwappedAnswer)
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.story[-1] == "The guide's answer is AP."
 
 
 def test_systems_have_to_be_what_their_needs_ask_for() -> None:
     both = {"cap.experiment.bank": of_class("CP"), "cap.experiment.feed": of_class("AP")}
-    assert isinstance(systems_are_as_chosen(both), Upheld)
-    assert isinstance(systems_are_as_chosen({**both, "cap.experiment.feed": of_class("neither")}), Refuted)
-    assert isinstance(systems_are_as_chosen({**both, "cap.experiment.feed": Undecided("who knows")}), Undecided)
-    assert isinstance(systems_are_as_chosen({}), Undecided)
+    assert isinstance(check_measured_classes(both), Upheld)
+    assert isinstance(check_measured_classes({**both, "cap.experiment.feed": of_class("neither")}), Refuted)
+    assert isinstance(check_measured_classes({**both, "cap.experiment.feed": Undecided("who knows")}), Undecided)
+    assert isinstance(check_measured_classes({}), Undecided)

@@ -3,7 +3,14 @@
 from __future__ import annotations
 
 from upheld.checkers.verdict import Refuted, Upheld, word
-from upheld.claims.cap.feed import CLAIMS, SYSTEM, Kept, alike, outlives_its_node, spread_everywhere
+from upheld.claims.cap.feed import (
+    CLAIMS,
+    SYSTEM,
+    PostsRetained,
+    check_convergence,
+    check_same_feeds,
+    check_survives_node_loss,
+)
 from upheld.harness.system import kebab
 from upheld.histories.evidence import Evidence
 from upheld.histories.notation import parse
@@ -21,21 +28,21 @@ def evidence(text: str, *notes: Note) -> Evidence:
 
 def test_a_post_goes_with_the_only_node_that_had_it_if_anybody_ever_saw_it() -> None:
     lost = evidence(POSTED + SEEN + PHASES + GONE)
-    assert isinstance(outlives_its_node(lost), Refuted)
-    assert not isinstance(spread_everywhere(lost), Refuted)
-    assert not isinstance(outlives_its_node(evidence(POSTED + PHASES + GONE)), Refuted)
+    assert isinstance(check_survives_node_loss(lost), Refuted)
+    assert not isinstance(check_convergence(lost), Refuted)
+    assert not isinstance(check_survives_node_loss(evidence(POSTED + PHASES + GONE)), Refuted)
 
 
 def test_a_copy_is_no_answer_of_the_node_that_was_asked() -> None:
     read = "1 invoke read node=n1 time=5\n1 ok read [] node=n1 time=7\n"
-    assert isinstance(Kept()(evidence(POSTED + read)), Refuted)
-    assert word(Kept()(evidence(POSTED + read, Note(7, "c1", "recalled", (None,))))) == "undecided"
+    assert isinstance(PostsRetained()(evidence(POSTED + read)), Refuted)
+    assert word(PostsRetained()(evidence(POSTED + read, Note(7, "c1", "recalled", (None,))))) == "undecided"
 
 
 def test_feeds_differ_when_somebody_has_seen_more_than_another() -> None:
-    assert isinstance(alike(evidence(POSTED + SEEN + GONE)), Refuted)
-    assert isinstance(alike(evidence(POSTED + SEEN)), Upheld)
-    assert word(alike(evidence(POSTED + GONE))) == "undecided"
+    assert isinstance(check_same_feeds(evidence(POSTED + SEEN + GONE)), Refuted)
+    assert isinstance(check_same_feeds(evidence(POSTED + SEEN)), Upheld)
+    assert word(check_same_feeds(evidence(POSTED + GONE))) == "undecided"
 
 
 def test_every_mutant_has_a_claim_that_must_kill_it() -> None:

@@ -58,7 +58,7 @@ class TestAlways:
 
     def test_too_few_runs_leave_it_undecided(self, counters: Registry) -> None:
         claims = counters.select(["counter.counts"])
-        (row,) = verify(claims, counters, Options(runs=1_000, budget_s=0.0))
+        (row,) = verify(claims, counters, Options(runs=1_000, time_limit_s=0.0))
         assert row.verdict == "undecided"
         assert "and it needs 1000, and the time was up" in row.reason
 
@@ -129,7 +129,7 @@ def test_the_result_does_not_depend_on_the_number_of_processes(counters: Registr
 def test_what_is_said_of_one_node_without_faults_judges_no_others(
     claim: str, asked: Options, *, expected: bool
 ) -> None:
-    assert verification._speaks_of(open_registry().claim(claim), asked) is expected
+    assert verification._applies_to(open_registry().claim(claim), asked) is expected
 
 
 def test_running_a_mutant_finds_the_lowest_seed_and_shrinks_it(counters: Registry, tmp_path: Path) -> None:

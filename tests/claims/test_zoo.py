@@ -10,10 +10,10 @@ import pytest
 
 from upheld.claims import zoo
 from upheld.claims.claim import Claim, Trials
-from upheld.claims.keeping import history_beside, keep
+from upheld.claims.keeping import history_beside, write_corpus
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.verification import replay
-from upheld.claims.zoo import Calibration, Mutation, calibrate, groups_of, mutations, refutable
+from upheld.claims.zoo import Calibration, Mutation, calibrate, groups_of, mutations, refutable_claims
 from upheld.harness.campaigns.engines import Inline, Local
 from upheld.harness.system import with_mutants
 from upheld.histories.errors import UsageError
@@ -109,7 +109,7 @@ def corpus(registry: Registry, tmp_path_factory: pytest.TempPathFactory) -> tupl
     folder = tmp_path_factory.mktemp("corpus")
     (folder / OUTDATED).parent.mkdir(parents=True)
     (folder / OUTDATED).write_bytes(b"{}")
-    return folder, *keep(registry, ["cell"], folder, engine=Inline(), seeds_max=SEEDS_MAX)
+    return folder, *write_corpus(registry, ["cell"], folder, engine=Inline(), seeds_max=SEEDS_MAX)
 
 
 def test_a_mutant_names_the_masks_that_it_is_looked_for_with(registry: Registry) -> None:
@@ -153,7 +153,7 @@ def test_a_mutant_that_is_not_found_has_no_figures_to_show(rows: dict[str, Calib
 def test_few_seeds_are_spent_on_showing_that_a_masked_mutant_is_not_seen(
     registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(zoo, "ALONE_MAX", 3)
+    monkeypatch.setattr(zoo, "UNMASKED_SEEDS_MAX", 3)
     rows = calibrate(registry, ["cell"], engine=Inline(), starts=(0,), seeds_max=SEEDS_MAX)
     assert [each.tried for row in rows for each in row.alone] == [3]
     assert [row.found for row in rows] == [1, 1, 0]
@@ -170,7 +170,7 @@ def test_the_claims_that_must_refute_a_mutant_are_asked_for_it_with_and_without_
 
 
 def test_a_mutant_that_no_claim_must_refute_is_looked_for_by_all_that_may() -> None:
-    every = {claim.id for claim in refutable(open_registry(), "raft-kv", "reference")}
+    every = {claim.id for claim in refutable_claims(open_registry(), "raft-kv", "reference")}
     assert asked(("removed-leader-counts-itself",)) == every
     assert len(every) > 10
 
@@ -186,7 +186,7 @@ def test_what_a_claim_must_refute_are_mutants_of_its_reference_and_one_run_can(c
         mutation.mutant for mutation in mutations(open_registry().system(system).variants["reference"])
     }
     assert len(set(claim.killers)) == len(claim.killers)
-    assert claim in refutable(open_registry(), system, "reference")
+    assert claim in refutable_claims(open_registry(), system, "reference")
 
 
 def test_the_minimal_failure_of_each_mutant_and_variant_is_kept_with_its_history(
@@ -219,7 +219,7 @@ def test_keeping_again_on_other_processes_writes_the_same_bytes(
     folder, written, _ = corpus
     local = Local(2)
     try:
-        again, _ = keep(registry, ["cell"], tmp_path, engine=local, seeds_max=SEEDS_MAX)
+        again, _ = write_corpus(registry, ["cell"], tmp_path, engine=local, seeds_max=SEEDS_MAX)
     finally:
         local.cancel()
     assert [path.relative_to(tmp_path) for path in again] == [path.relative_to(folder) for path in written]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from upheld.cli import campaigns
-from upheld.cli.campaigns import reporting
+from upheld.cli.campaigns import progress_reporter
 from upheld.cli.progress import ProgressLine
 from upheld.harness.campaigns.options import CampaignProgress
 
@@ -32,7 +32,7 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 )
 def test_a_line_tells_runs_pace_and_failures(progress: CampaignProgress, told: str, clock: list[float]) -> None:
     line = ProgressLine("running", silent=True)
-    report = reporting(line)
+    report = progress_reporter(line)
     clock[0] += 10
     report(progress)
     assert line.told == told

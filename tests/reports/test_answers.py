@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from upheld.claims.results import ClaimResult, FailureResult, GroupResult, SystemResult
-from upheld.reports.answers import run_answer, verify_answer
+from upheld.reports.answers import render_run, render_verify
 from upheld.reports.findings import words_of_claim
 
 LINES_MAX = 40
@@ -74,12 +74,12 @@ TOTAL = row(
 )  # fmt: skip
 
 ANSWERS: dict[str, Any] = {
-    "run-refuted": lambda: run_answer(SystemResult(claims=[*OTHERS, DURABLE], groups=[group("log-not-persisted")])),
-    "run-undecided": lambda: run_answer(SystemResult(claims=[UNDECIDED, row("raft.a", "upheld")], groups=[group()])),
-    "run-upheld": lambda: run_answer(SystemResult(claims=[row("raft.a", "upheld")], groups=[group()])),
-    "verify": lambda: verify_answer([row("raft.a", "upheld"), row("bank.total", "upheld"), TOTAL, EVEN]),
-    "verify-undecided": lambda: verify_answer(MANY_UNDECIDED),
-    "verify-refuted": lambda: verify_answer([row("raft.a", "upheld"), DURABLE, UNDECIDED]),
+    "run-refuted": lambda: render_run(SystemResult(claims=[*OTHERS, DURABLE], groups=[group("log-not-persisted")])),
+    "run-undecided": lambda: render_run(SystemResult(claims=[UNDECIDED, row("raft.a", "upheld")], groups=[group()])),
+    "run-upheld": lambda: render_run(SystemResult(claims=[row("raft.a", "upheld")], groups=[group()])),
+    "verify": lambda: render_verify([row("raft.a", "upheld"), row("bank.total", "upheld"), TOTAL, EVEN]),
+    "verify-undecided": lambda: render_verify(MANY_UNDECIDED),
+    "verify-refuted": lambda: render_verify([row("raft.a", "upheld"), DURABLE, UNDECIDED]),
 }
 
 

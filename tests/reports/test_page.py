@@ -19,7 +19,7 @@ from upheld.histories.values import Map
 from upheld.reports.exhibit import Exhibit
 from upheld.reports.faults import faults_in
 from upheld.reports.page.drawing import drawing
-from upheld.reports.page.texts import exact, visible
+from upheld.reports.page.escaping import exact, visible
 from upheld.reports.page.write import report_on, report_on_claims
 
 STALE = """\

@@ -11,7 +11,7 @@ import pytest
 
 from upheld.claims.results import ClaimResult, FailureResult, GroupResult
 from upheld.harness.campaigns.store import StoredRun
-from upheld.reports.overview import STORIES_MAX, overview
+from upheld.reports.overview import EXPLAINED_MAX, overview
 from upheld.reports.rows import Rows
 from upheld.reports.story import conclusion, told
 from upheld.reports.tables import claims_table, evidence, groups_table, runs_table
@@ -169,7 +169,7 @@ def test_many_rows_are_told_at_a_glance_with_what_to_replay_and_what_nobody_know
 
 
 def test_few_rows_are_told_in_full(drawn: Callable[..., Any]) -> None:
-    few = RESULTS[:STORIES_MAX]
+    few = RESULTS[:EXPLAINED_MAX]
     assert drawn(overview(few)) == drawn(claims_table(few))
 
 

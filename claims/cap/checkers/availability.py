@@ -71,7 +71,7 @@ class Availability:
         for fate in ("unanswered", "refused", "late"):
             denied = next((request for request in counted if request.fate == fate), None)
             if denied is not None:
-                return Refuted(self._denied(denied, table), **details)
+                return Refuted(self._explain(denied, table), **details)
         open_ended = [request for request in counted if request.fate in {"given-up", "not-due"}]
         if open_ended:
             first = open_ended[0]
@@ -88,7 +88,7 @@ class Availability:
             return Undecided(reason, is_vacuous=True, **details)
         return Upheld(**details)
 
-    def _denied(self, request: NodeRequest, table: Answered) -> Anomaly:
+    def _explain(self, request: NodeRequest, table: Answered) -> Anomaly:
         operation, bound = request.operation, milliseconds(self.bound_ns)
         took_ns = (operation.completed_ns or 0) - (operation.invoked_ns or 0)
         outcome = {
@@ -112,11 +112,11 @@ class Availability:
         return f". {_isolation(request, table.cuts[request.cut])}"
 
 
-Kept: TypeAlias = Literal["consistency", "availability", "both", "neither", "undecided"]
+Preserved: TypeAlias = Literal["consistency", "availability", "both", "neither", "undecided"]
 
 
 @dataclass(frozen=True, kw_only=True)
-class Cap:
+class CapResult:
     """The CAP properties that a system preserved in one history.
 
     Attributes:
@@ -128,7 +128,7 @@ class Cap:
         answered: The outcome of each request, by side of the partition.
     """
 
-    kept: Kept
+    kept: Preserved
     reason: str
     consistency: Verdict
     availability: Verdict
@@ -141,7 +141,9 @@ class Cap:
         return short.get(self.kept, self.kept) if self.answered.cuts else self.kept
 
 
-def cap(history: History, model: Model[Any] | str | None = None, *, bound_ns: int, nodes: Sequence[str] = ()) -> Cap:
+def cap(
+    history: History, model: Model[Any] | str | None = None, *, bound_ns: int, nodes: Sequence[str] = ()
+) -> CapResult:
     """Determine whether a history preserves consistency, availability, both or neither.
 
     No system preserves both if clients use both sides of a partition (Gilbert and Lynch, theorem 1). A history that
@@ -158,11 +160,11 @@ def cap(history: History, model: Model[Any] | str | None = None, *, bound_ns: in
     consistency = check_linearizability(history, model)
     availability = Availability(bound_ns=bound_ns, partitioned=bool(table.cuts)).verdict(table)
     is_cut = any(event.action == "partition" for event in history.of("nemesis"))
-    kept, reason = _kept(consistency, availability, is_cut=is_cut, is_known=bool(table.cuts))
-    return Cap(kept=kept, reason=reason, consistency=consistency, availability=availability, answered=table)
+    kept, reason = _classify(consistency, availability, is_cut=is_cut, is_known=bool(table.cuts))
+    return CapResult(kept=kept, reason=reason, consistency=consistency, availability=availability, answered=table)
 
 
-def _kept(consistency: Verdict, availability: Verdict, *, is_cut: bool, is_known: bool) -> tuple[Kept, str]:
+def _classify(consistency: Verdict, availability: Verdict, *, is_cut: bool, is_known: bool) -> tuple[Preserved, str]:
     match consistency, availability:
         case (Undecided(reason=reason), _):
             return "undecided", f"consistency: {reason}"
@@ -184,7 +186,7 @@ def _kept(consistency: Verdict, availability: Verdict, *, is_cut: bool, is_known
 
 # --- CP behavior: no operation completes on a side of a partition that has no quorum
 
-SILENCE: Final = (
+QUORUM_RULE: Final = (
     "A node without a quorum must reject or block requests, because it cannot see what the other side commits."
 )
 
@@ -221,7 +223,7 @@ class SilentWithoutQuorum:
         for each in without:
             cut = table.cuts[each.cut or 0]
             if each.operation.outcome is Kind.OK and (each.operation.completed_ns or 0) < cut.end_ns:
-                return Refuted(_answered(each, len(nodes), cut), operations=len(without), **details)
+                return Refuted(_explain_no_quorum(each, len(nodes), cut), operations=len(without), **details)
         return Upheld(operations=len(without), **details)
 
 
@@ -235,12 +237,12 @@ def _isolation(request: NodeRequest, cut: Partition) -> str:
     return f"From {milliseconds(cut.begin_ns)} to {milliseconds(cut.end_ns)}, {reach(request)}"
 
 
-def _answered(request: NodeRequest, nodes: int, cut: Partition) -> Anomaly:
+def _explain_no_quorum(request: NodeRequest, nodes: int, cut: Partition) -> Anomaly:
     operation, side = request.operation, f"{len(request.side)} of {nodes} nodes"
     explanation = (
         f"During a partition, {request.node} served a request without a quorum (its side had {side}):",
         f"  {operation}",
         f"It completed at {milliseconds(operation.completed_ns or 0)}. {_isolation(request, cut)}.",
-        SILENCE,
+        QUORUM_RULE,
     )
     return Anomaly("answered-without-quorum", explanation, operations=(operation,))

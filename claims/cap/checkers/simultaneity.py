@@ -41,7 +41,7 @@ class Simultaneous(SafetyProperty):
         return tell("different-data", headline, first, note, because=RULE)
 
 
-NOTHING_LOST: Final = "A transfer must be atomic: every visible state has the same total."
+TOTAL_RULE: Final = "A transfer must be atomic: every visible state has the same total."
 
 
 class Conserved(SafetyProperty):
@@ -68,7 +68,7 @@ class Conserved(SafetyProperty):
         if shown == expected:
             return None
         headline = f"{note.node} has a total of {shown} instead of {expected}:"
-        return tell("wrong-total", headline, before, note, because=NOTHING_LOST)
+        return tell("wrong-total", headline, before, note, because=TOTAL_RULE)
 
 
 def _total(note: Note) -> int:
