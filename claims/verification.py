@@ -104,7 +104,7 @@ def verify(
             if isinstance(claim.by, Examination):
                 work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
                 then = partial(examined.__setitem__, (claim.id, tested))
-                runner.also(f"examine {claim.id} of {tested}", work, 0, then)
+                runner.also(f"examining {claim.id} ({tested})", work, 0, then)
         runner.check(groups)
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}

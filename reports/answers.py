@@ -30,7 +30,7 @@ from .findings import (
     short_counterexample,
     undecided_references,
 )
-from .partitions import CAPTION, partition_rows
+from .partitions import CAPTION, NOTE, partition_rows
 from .timeline import DrawnHistory
 from .words import (
     SIGNS,
@@ -256,4 +256,4 @@ def _partition_table(results: Sequence[ClaimResult]) -> Iterator[RenderableType]
     for row in rows:
         systems = (f"{variant}: {', '.join(names)}" for variant, names in row.systems.items())
         table.add_row(row.consistency, row.availability, Text("\n".join(map(plain, systems))))
-    yield from (Text(), Text(f"{CAPTION}:", style="bold"), table)
+    yield from (Text(), Text(f"{CAPTION}:", style="bold"), table, Text(NOTE, style="dim"))

@@ -22,7 +22,7 @@ OTHER_SYSTEMS_MAX: Final = 5
 """Maximum number of findings about systems that belong to no topic."""
 
 SENTENCES_MAX: Final = 4
-QUOTED_MAX: Final = 2
+QUOTED_MAX: Final = 3
 """Limits of a short counterexample: its sentences, and the operations or notes that it quotes."""
 
 GUIDE_NOTE: Final = "The guide is a distributed systems primer; as-written is a port of its Go code."
@@ -105,6 +105,8 @@ def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
         if best or (rows and not any(row in errors for row in rows)):
             findings.append(Finding(topic.title, best, tuple(row.verdict for row in rows)))
     others = [row for row in results if row not in errors and not any(topic.includes(row) for topic in TOPICS)]
+    if any(finding.row for finding in findings):  # a claim about several systems would repeat one of its premises
+        others = [row for row in others if row.system]
     by_system = ([row for row in others if row.system == name] for name in dict.fromkeys(row.system for row in others))
     more = [
         Finding("", best, tuple(row.verdict for row in rows)) for rows in by_system if (best := _best_refutation(rows))
@@ -125,8 +127,8 @@ def _best_refutation(rows: Iterable[ClaimResult], preferred: Sequence[str] = ())
 def violation(row: ClaimResult) -> str:
     """Return a sentence that names the system, the variant and the claim that it violates."""
     if row.variant == AS_STATED:
-        return f"{row.id} is too strong as stated; {f'even {row.system}' if row.system else 'a'} reference violates it"
-    return " ".join(filter(None, (row.system, row.variant, "violates", row.id)))
+        return f"{row.id} is too strong as stated ({row.system or 'a'} reference violates it)"
+    return f"{row.system} {row.variant} violates {row.id}" if row.system else f"{row.variant} code violates {row.id}"
 
 
 def reproduce_command(row: ClaimResult) -> str:
@@ -136,7 +138,7 @@ def reproduce_command(row: ClaimResult) -> str:
 
 
 def short_counterexample(row: ClaimResult) -> list[str]:
-    """Return the start of the explanation: its first sentences, and the lines that they quote if those are few.
+    """Return the start of the explanation: its first sentences, and the first lines that they quote.
 
     Quoted lines are indented, as in the full explanation.
     """
@@ -147,10 +149,9 @@ def short_counterexample(row: ClaimResult) -> list[str]:
         return lines[:QUOTED_MAX] or [row.reason]
     if len(sentences) > SENTENCES_MAX:
         sentences, quoted = sentences[:SENTENCES_MAX], []
-    text = " ".join(f"{line.rstrip(':.')}." for line in sentences)
     if len(quoted) > QUOTED_MAX:
-        quoted = [quoted[0], f"  ... and {len(quoted) - 1} more"]
-    return [f"{text[:-1]}:", *quoted] if quoted else [text]
+        quoted = [*quoted[: QUOTED_MAX - 1], f"  ... and {len(quoted) - QUOTED_MAX + 1} more"]
+    return [*sentences, *quoted]
 
 
 def failure_rank(row: ClaimResult) -> tuple[bool, int]:

@@ -11,6 +11,7 @@ from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
 
 CAPTION: Final = f"During a partition (write on one side, read on the other; {PARTITIONS} runs each)"
+NOTE: Final = "Preserved means in this experiment; other workloads or faults may violate it."
 
 OUTCOMES: Final = ("preserved", "violated", "undecided", "not tested")
 """The values of a cell, in the order of the table."""

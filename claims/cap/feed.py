@@ -183,7 +183,7 @@ _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 CLAIMS: Final = (
     _claim(
         id="feed.available",
-        statement="A client that can reach a live node gets a response in time, even during a partition.",
+        statement="Every request for a live node succeeds in time, even in a partition.",
         source=f"{GUIDE}: 'AP System: Prioritizes Availability over Consistency'",
         by=trials(check_availability, workload="experiment", faults="partition"),
         must_kill=("waits-for-majority",),

@@ -89,12 +89,10 @@ def _finding(finding: Finding, cases: Mapping[str, str]) -> dict[str, Any]:
     if row is None:
         return fields
     case = cases.get(row.history or "")
-    text, *quoted = short_counterexample(row)
     return {
         **fields,
         "statement": row.statement,
-        "text": text,
-        "quoted": [line.strip() for line in quoted],
+        "lines": [{"text": line.strip(), "quoted": line.startswith(" ")} for line in short_counterexample(row)],
         "command": short_replay(Path(row.plan).parent) if row.plan else reproduce_command(row),
         "about": f"{row.system} {row.variant}",
         "href": case or row.id,

@@ -13,7 +13,7 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ..exhibit import Exhibit
-from ..partitions import CAPTION, partition_rows
+from ..partitions import CAPTION, NOTE, partition_rows
 from ..words import SIGNS, tally
 from .cases import Case, cases_of
 from .claims import chapters_of
@@ -73,6 +73,7 @@ def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult]) -> 
         sections=finding_sections(results, anchors),
         undecided=undecided_section(results),
         partition_caption=CAPTION,
+        partition_note=NOTE,
         partitions=partition_rows(results),
         chapters=chapters_of(results, anchors),
         variants=variant_legend(results),

@@ -37,7 +37,7 @@ def test_the_guides_code_keeps_two_claims_and_shows_one(claim: str, *, is_refute
 
 def test_every_mutant_has_a_claim_that_must_kill_it() -> None:
     mutants = {kebab(mutant.__name__) for mutant in SYSTEM.variants["reference"].mutants}
-    assert mutants == {mutant for claim in CLAIMS for mutant in claim.killers}
+    assert mutants == {mutant for claim in CLAIMS for mutant in claim.must_kill}
 
 
 def test_a_plan_with_a_shared_front_is_run_by_the_reference_as_well() -> None:

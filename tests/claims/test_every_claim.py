@@ -59,7 +59,7 @@ EXAMINED = [
     (claim, claim.by.examine, killer)
     for claim in REGISTRY.claims.values()
     if isinstance(claim.by, Examination) and REGISTRY.system_of(claim)
-    for killer in claim.killers
+    for killer in claim.must_kill
 ]
 
 
@@ -73,7 +73,10 @@ def test_an_examination_finds_what_it_must(claim: Claim, examine: Callable[..., 
 def test_a_minimal_failure_of_every_mutant_is_kept(system: str) -> None:
     mutants = {kebab(mutant.__name__) for mutant in REGISTRY.system(system).variants["reference"].mutants}
     examined = {
-        killer for claim in REGISTRY.claims_of(system) if isinstance(claim.by, Examination) for killer in claim.killers
+        killer
+        for claim in REGISTRY.claims_of(system)
+        if isinstance(claim.by, Examination)
+        for killer in claim.must_kill
     }
     kept = {name for path in (CORPUS / system).rglob("*.plan.json") for name in read_plan(path).mutants}
     assert mutants - kept <= examined

@@ -47,4 +47,4 @@ def test_feeds_differ_when_somebody_has_seen_more_than_another() -> None:
 
 def test_every_mutant_has_a_claim_that_must_kill_it() -> None:
     mutants = {kebab(mutant.__name__) for mutant in SYSTEM.variants["reference"].mutants}
-    assert mutants == {mutant for claim in CLAIMS for mutant in claim.killers}
+    assert mutants == {mutant for claim in CLAIMS for mutant in claim.must_kill}

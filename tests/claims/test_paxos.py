@@ -41,7 +41,7 @@ def duel(seed: int, *, back_off: bool) -> Evidence:
 
 def test_two_proposers_duel_without_a_back_off_and_never_with_one() -> None:
     assert isinstance(DUEL.by, Trials)
-    judge = DUEL.by.judge
+    judge = DUEL.by.checker
     without = [judge(duel(seed, back_off=False)) for seed in range(10)]
     assert any(isinstance(verdict, Refuted) for verdict in without)
     backed_off = [judge(duel(seed, back_off=True)) for seed in range(10)]

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from upheld.claims.matrix import measure, weaknesses
-from upheld.claims.power import KILLS, killed_by, kills_of
+from upheld.claims import power
+from upheld.claims.matrix import kill_jobs, measure, weaknesses
+from upheld.claims.power import KILLS, killed_by, kills_of, kills_provenance, read_kills, vagueness
 from upheld.claims.registry import open_registry
 from upheld.claims.zoo import mutations
 from upheld.harness.campaigns.engines import Inline
@@ -18,7 +19,7 @@ REGISTRY = open_registry()
 @pytest.mark.parametrize("system", REGISTRY.systems)
 def test_every_mutant_has_its_row_and_every_row_its_mutant(system: str) -> None:
     bred = {"+".join(mutation.names) for mutation in mutations(REGISTRY.system(system).variants["reference"])}
-    assert set(kills_of(system) or ()) == bred, f"run: python benchmarks/zoo.py --matrix {system}"
+    assert set(kills_of(system) or ()) == bred, f"run: python benchmarks/stored.py --write --only kills {system}"
 
 
 @pytest.mark.parametrize("system", REGISTRY.systems)
@@ -37,6 +38,30 @@ def test_a_claim_judges_every_mutant_and_whoever_refutes_none_is_named() -> None
     assert kills["stops-counting"].keys() == {"counter.counts"}
     assert list(weaknesses(counters, "counter", kills)) == []
     assert list(weaknesses(counters, "counter", {"stops-counting": {}})) == ["counter.counts refutes no mutant"]
+
+
+@pytest.mark.parametrize(("system", "mutant"), [("chat", "no-deduplication"), ("directory", "forgets-too-early")])
+def test_a_recomputed_sample_equals_the_stored_results(system: str, mutant: str) -> None:
+    jobs = [job for job in kill_jobs(REGISTRY, [system]) if f"+{mutant} " in job.key]
+    recomputed = {claim: seeds for job in jobs for claim, seeds in job.work(job.seeds[0])[1].items()}
+    assert recomputed
+    assert recomputed == (kills_of(system) or {})[mutant]
+
+
+@pytest.mark.parametrize("is_stale", [False, True])
+def test_a_stale_digest_changes_the_label_but_not_the_ranking(
+    *, is_stale: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    stored = read_kills("chat")
+    assert stored is not None
+    monkeypatch.setattr(power, "kills_digest", lambda *_: "other code" if is_stale else stored.code)
+    assert kills_provenance("chat", REGISTRY) == {
+        "seeds": stored.seeds,
+        "seeds_max": 4_000,
+        "is_stale": is_stale,
+        "command": "python benchmarks/stored.py --only kills chat",
+    }
+    assert vagueness(REGISTRY.claim("chat.no_duplicates"), "chat", ()) == 2
 
 
 def test_what_was_measured_is_found_by_claim() -> None:

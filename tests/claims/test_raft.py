@@ -32,9 +32,9 @@ def test_pre_vote_and_check_quorum_keep_a_leader_where_there_is_none_without_the
     assert isinstance(by, Trials)
     assert by.settings == {"pre_vote": False, "check_quorum": False}
     witness = next(
-        seed for seed in range(80) if isinstance(by.judge(run(seed, by.faults, **by.settings).evidence), Refuted)
+        seed for seed in range(80) if isinstance(by.checker(run(seed, by.faults, **by.settings).evidence), Refuted)
     )
-    assert not isinstance(by.judge(run(witness, by.faults).evidence), Refuted)
+    assert not isinstance(by.checker(run(witness, by.faults).evidence), Refuted)
 
 
 def test_clusters_of_every_size_are_tried_and_answer_while_faults_act() -> None:

@@ -6,9 +6,11 @@ import sys
 from collections.abc import Callable
 from importlib.metadata import EntryPoint
 from pathlib import Path
+from typing import Any
 
 import pytest
 
+from upheld import Claim, Derived, Trials
 from upheld.claims import registry
 from upheld.claims.registry import BUILT_IN, Registry, load, open_registry
 from upheld.histories.errors import UsageError
@@ -159,3 +161,13 @@ def test_a_module_in_this_folder_is_found_by_its_name(tmp_path: Path, monkeypatc
     monkeypatch.setattr("sys.path", list(sys.path))
     (tmp_path / "a_counter_of_ours.py").write_text(COUNTER.read_text())
     assert "counter" in open_registry(["a_counter_of_ours"]).systems
+
+
+def test_the_old_names_of_the_fields_of_a_claim_still_work() -> None:
+    old: Any = {"judge": len, "system": "counter", "workload": "adding", "faults": "calm"}
+    premises: Any = {"claims": (), "judge": len}
+    killers: Any = {"killers": ("stops-counting",)}
+    claim: Any = Claim(id="counter.counts", statement="It counts.", by=Trials(**old), **killers)
+    derived: Any = Derived(**premises)
+    assert claim.must_kill == claim.killers == ("stops-counting",)
+    assert claim.by.checker is claim.by.judge is derived.checker is derived.judge is len

@@ -175,17 +175,17 @@ def test_a_mutant_that_no_claim_must_refute_is_looked_for_by_all_that_may() -> N
     assert len(every) > 10
 
 
-KILLING = [claim for claim in open_registry().claims.values() if claim.killers and isinstance(claim.by, Trials)]
+KILLING = [claim for claim in open_registry().claims.values() if claim.must_kill and isinstance(claim.by, Trials)]
 
 
 @pytest.mark.parametrize("claim", KILLING, ids=lambda claim: claim.id)
 def test_what_a_claim_must_refute_are_mutants_of_its_reference_and_one_run_can(claim: Claim) -> None:
     assert isinstance(claim.by, Trials)
     system = claim.by.system
-    assert set(claim.killers) <= {
+    assert set(claim.must_kill) <= {
         mutation.mutant for mutation in mutations(open_registry().system(system).variants["reference"])
     }
-    assert len(set(claim.killers)) == len(claim.killers)
+    assert len(set(claim.must_kill)) == len(claim.must_kill)
     assert claim in refutable_claims(open_registry(), system, "reference")
 
 

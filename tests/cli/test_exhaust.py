@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from upheld import Scope
-from upheld.claims.exhaustive import kept, shipped
+from upheld.claims.exhaustive import kept, shipped, transaction_scopes
 
 CELL = Path(__file__).resolve().parents[2] / "examples" / "cell.py"
 LONG = pytest.mark.long
@@ -115,9 +115,9 @@ def test_a_search_that_proves_nothing_is_undecided_and_not_kept(upheld, cell, op
         ("raft-kv --bounds nodes=0", "1 or more"),
         ("raft-kv --bounds operations=1", "--scope small"),
         ("raft-kv --scope elections", "no scope"),
-        ("raft-kv --claim raft.reelection", "no `always` claim"),
+        ("raft-kv --claim raft.reelection", "not an `always` claim"),
         ("raft-kv --claim txn.ac1", "no claim"),
-        ("raft-kv --renew", "leave it out"),
+        ("raft-kv --renew", "omit it"),
         ("transactions --bounds nodes=1", "an operation at n2"),
     ],
 )
@@ -134,20 +134,26 @@ def test_verify_shows_a_search_until_any_file_of_the_system_changes(upheld, cell
     cell.write_text(f"{cell.read_text()}\nfrom {constants.stem} import LIMIT\n")
     states = search_of(upheld("exhaust", cell, "--json"))["states"]
     verify = ("verify", cell, "--variant", "reference", "--runs", 1)
-    assert f"Upheld (sampled), Upheld (all {states:,} states)" in upheld(*verify).out
+    shown = upheld(*verify).out
+    for text in ("Stored", f"upheld in all {states:,} states", "crashes=1", "upheld exhaust cell.py --scope "):
+        assert text in shown
     assert f"all {states:,} states" in Path("runs/report.html").read_text()
     file = cell if changed == "cell.py" else constants
+    file.write_text(file.read_text() + '# A comment.\n"""A docstring."""\n')
+    assert f"all {states:,} states" in upheld(*verify).out
     file.write_text(file.read_text() + "LIMIT = 2\n")
     assert "states" not in upheld(*verify).out
 
 
 def test_renewed_results_are_shown_without_a_store_and_for_this_code_alone(upheld, monkeypatch, tmp_path):
-    scope = Scope(name="tiny", bounds={"nodes": 2, "timers": 0}, clients=[shipped.ON_BOTH], claims=["txn.ac1"])
+    scope = Scope(
+        name="tiny", bounds={"nodes": 2, "timers": 0}, clients=[transaction_scopes.ON_BOTH], claims=["txn.ac1"]
+    )
     monkeypatch.setattr(kept, "SHIPPED", tmp_path / "results.json")
     monkeypatch.delitem(shipped.SCOPES, "raft-kv")
     monkeypatch.setitem(shipped.SCOPES, "transactions", (scope,))
     assert upheld("exhaust", "--renew").status == 0
     assert not Path("runs").exists()
-    assert "Upheld (all " in upheld("verify", "txn.ac1", "--runs", 1).out
-    monkeypatch.setattr(kept, "code_digest", lambda _: "other code")
-    assert "Upheld (all " not in upheld("verify", "txn.ac1", "--runs", 1).out
+    assert "upheld in all " in upheld("verify", "txn.ac1", "--runs", 1).out
+    monkeypatch.setattr(kept, "search_digest", lambda *_: "other code")
+    assert "upheld in all " not in upheld("verify", "txn.ac1", "--runs", 1).out

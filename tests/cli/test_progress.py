@@ -20,13 +20,13 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 @pytest.mark.parametrize(
     ("progress", "told"),
     [
-        (CampaignProgress(50, 2_000, "chat reference"), "chat reference: 50 of 2,000 runs, 5/s"),
-        (CampaignProgress(1_050, 2_000, "chat", resumed=1_000), "chat: 1,050 of 2,000 runs, 5/s"),
+        (CampaignProgress(50, 2_000, "running chat reference"), "50 of 2,000 runs, 5/s, now running chat reference"),
+        (CampaignProgress(1_050, 2_000, "", resumed=1_000), "1,050 of 2,000 runs, 5/s"),
         (
-            CampaignProgress(50, 2_000, "chat", {"b": 1, "a": 1_234}),
-            "chat: 50 of 2,000 runs, 5/s, a refuted in 1,234, b refuted in 1",
+            CampaignProgress(50, 2_000, "running bank reference", {"cache as-stated": {"b": 1, "a": 1_234}}),
+            "50 of 2,000 runs, 5/s, now running bank reference; refuted so far: cache as-stated (a in 1,234 runs, b)",
         ),
-        (CampaignProgress(2_000, 2_000, "making late minimal"), "making late minimal: 2,000 of 2,000 runs"),
+        (CampaignProgress(2_000, 2_000, "shrinking"), "2,000 of 2,000 runs, now shrinking"),
     ],
     ids=["under way", "gone on with", "failing", "done"],
 )

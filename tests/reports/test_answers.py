@@ -10,7 +10,6 @@ import pytest
 
 from upheld.claims.results import ClaimResult, FailureResult, GroupResult, SystemResult
 from upheld.reports.answers import render_run, render_verify
-from upheld.reports.findings import words_of_claim
 
 LINES_MAX = 40
 
@@ -56,7 +55,7 @@ DURABLE = row(
 )  # fmt: skip
 
 OTHERS = [row(f"raft.rule_{number}", "refuted", vagueness=number) for number in range(1, 20)]
-UNDECIDED = row("raft.reelection", "undecided", reason="3 runs could have refuted it, and it needs 60")
+UNDECIDED = row("raft.reelection", "undecided", reason="only 3 conclusive runs of the 60 needed")
 MANY_UNDECIDED = [
     row(
         f"raft.rule_{number}", "undecided", reason=f"no {'crash' if number % 7 else f'fault {number}'} changed anything"
@@ -81,12 +80,6 @@ ANSWERS: dict[str, Any] = {
     "verify-undecided": lambda: render_verify(MANY_UNDECIDED),
     "verify-refuted": lambda: render_verify([row("raft.a", "upheld"), DURABLE, UNDECIDED]),
 }
-
-
-def test_an_apostrophe_belongs_to_what_is_quoted() -> None:
-    source = "guide, 1: 'nodes can't communicate, you must choose'"
-    told = words_of_claim(row("cap.choose", "refuted", source=source))
-    assert told == "The guide: 'nodes can't communicate, you must choose'."
 
 
 @pytest.mark.parametrize("width", [80, 160])

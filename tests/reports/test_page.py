@@ -65,13 +65,13 @@ def row(name: str, variant: str, verdict: str, **more: Any) -> ClaimResult:
 @pytest.mark.parametrize(
     ("rows", "expected"),
     [
-        ([], "No claim was put to the test"),
-        ([("reference", "upheld"), ("as-written", "refuted")], "References keep 1 claim"),
+        ([], "No claim was tested"),
+        ([("reference", "upheld"), ("as-written", "refuted")], "References satisfy 1 claim"),
         (
             [("reference", "upheld"), ("reference", "undecided")],
-            "References keep 1 of 2 claims, and 1 could not be decided",
+            "References satisfy 1 of 2 claims; 1 undecided",
         ),
-        ([("reference", "undecided"), ("reference", "refuted")], "References break 1 of 2 claims"),
+        ([("reference", "undecided"), ("reference", "refuted")], "References violate 1 of 2 claims"),
         ([("as-written", "upheld"), ("as-written", "refuted")], "Refuted: 1 of 2 claims about other variants"),
     ],
 )
@@ -95,8 +95,8 @@ def test_a_report_on_claims_opens_with_what_failed() -> None:
         row("bank.total", "reference", "refuted", history=one.path, story=("Money is gone:", "  0: write")),
     ]
     page = report_on_claims(rows, [one]).decode()
-    told = ["References break 1 of 2 claims", "Found: Money is gone.", 'href="#case-1"', "The guide: &#39;never late&#39;",
-            "Found: It is late.", 'href="#feed.late"', "Every claim"]  # fmt: skip
+    told = ["References violate 1 of 2 claims", "Money is gone:", 'href="#case-1"', "Claim: feed.late holds.",
+            "It is late:", 'href="#feed.late"', "All claims</h2>"]  # fmt: skip
     places = [page.index(each) for each in told]
     assert places == sorted(places)
     assert 'id="case-1"' in page
@@ -111,7 +111,7 @@ def test_what_nobody_knows_is_told_once_for_each_reason() -> None:
 
 
 @pytest.mark.parametrize(
-    ("source", "expected"), [("guide, 1: 'it holds'", "the guide&#39;s code as it"), ("", "the code in question as it")]
+    ("source", "expected"), [("guide, 1: 'it holds'", "the guide&#39;s code as it"), ("", "the code under test as it")]
 )
 def test_what_a_variant_is_stands_beside_its_name(source: str, expected: str) -> None:
     page = report_on_claims([row("bank.total", "as-written", "refuted", source=source)], []).decode()

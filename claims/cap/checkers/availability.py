@@ -92,7 +92,7 @@ class Availability:
         operation, bound = request.operation, milliseconds(self.bound_ns)
         took_ns = (operation.completed_ns or 0) - (operation.invoked_ns or 0)
         outcome = {
-            "unanswered": f"got no response within {bound}",
+            "unanswered": f"got no response in {bound}",
             "refused": f"failed after {milliseconds(request.waited_ns)}",
             "late": f"took {milliseconds(took_ns)}, over the limit of {bound}",
         }

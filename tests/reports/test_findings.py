@@ -1,0 +1,98 @@
+"""The findings and the CAP table of `upheld verify` follow from the verdicts of the run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from upheld.claims.registry import open_registry
+from upheld.claims.results import ClaimResult
+from upheld.reports.answers import render_verify
+from upheld.reports.findings import TOPICS, leading_findings, short_counterexample
+from upheld.reports.page.write import report_on_claims
+from upheld.reports.partitions import partition_rows
+
+REGISTRY = open_registry()
+
+
+def row(name: str, variant: str, verdict: str, **more: Any) -> ClaimResult:
+    claim = REGISTRY.claim(name)
+    fields = {field: getattr(claim, field) for field in ("id", "chapter", "kind", "statement", "source", "required")}
+    return ClaimResult(**{**fields, "system": REGISTRY.system_of(claim), **more}, variant=variant, verdict=verdict)
+
+
+def headlines(*rows: ClaimResult) -> list[str]:
+    return [finding.headline for finding in leading_findings(rows)]
+
+
+def test_the_preferred_claims_exist_and_belong_to_their_topics() -> None:
+    assert all(topic.includes(row(name, "as-written", "refuted")) for topic in TOPICS for name in topic.preferred)
+
+
+def test_each_topic_leads_with_its_best_actual_refutation() -> None:
+    assert headlines(
+        row("chat.causal_order", "as-written", "undecided"),
+        row("cap.must_choose", "as-stated", "refuted"),
+        row("bank.recovers", "as-meant", "refuted"),
+        row("bank.recovers", "as-written", "refuted"),
+        row("raft.durable", "as-written", "refuted"),
+        row("raft.linearizable", "as-written", "refuted"),
+        row("raft.election_safety", "as-written", "upheld"),
+        row("cache.lru", "reference", "upheld"),
+    ) == [
+        "CAP: bank as-written violates bank.recovers",
+        "Raft: raft-kv as-written violates raft.linearizable",
+        "Sharding: no violation found (1 upheld)",
+        "Causality: no violation found (1 undecided)",
+    ]
+
+
+def test_a_topic_whose_reference_fails_is_not_called_free_of_violations() -> None:
+    assert headlines(row("raft.durable", "reference", "refuted"), row("raft.linearizable", "reference", "upheld")) == []
+
+
+def test_a_system_of_a_user_gets_a_finding() -> None:
+    mine = row("cache.lru", "as-written", "refuted", id="shop.stock", system="shop", chapter="yours", source="")
+    assert headlines(mine) == ["shop as-written violates shop.stock"]
+
+
+@pytest.mark.parametrize("name", ["cap.must_choose", "cap.same_data_same_time", "feed.available"])
+def test_the_guide_is_never_quoted_as_refuted(name: str, drawn: Callable[..., str]) -> None:
+    result = row(name, REGISTRY.claim(name).variants[-1], "refuted", story=("It failed.",))
+    quotation = result.source.partition(": '")[2][:25]
+    assert quotation
+    assert quotation not in drawn(render_verify([result])) + report_on_claims([result], []).decode()
+
+
+@pytest.mark.parametrize(
+    ("story", "expected"),
+    [
+        (("Two leaders:", "  n1", "  n2", "The rule.", "  more"), ["Two leaders:", "  n1", "  n2"]),
+        (("Four reads:", "  a\n  b", "  c", "  d"), ["Four reads:", "  a", "  b", "  ... and 2 more"]),
+        (("a is sent", "b arrives first"), ["a is sent", "b arrives first"]),
+        ((), ["the reason"]),
+    ],
+)
+def test_a_short_counterexample_is_the_start_of_the_explanation(story: tuple[str, ...], expected: list[str]) -> None:
+    assert short_counterexample(row("cache.lru", "as-written", "refuted", story=story, reason="the reason")) == expected
+
+
+def test_undecided_and_untested_are_never_shown_as_preserved(drawn: Callable[..., str]) -> None:
+    unavailable: dict[str, Any] = {"class": "CP", "given_up": {"availability": {}}}
+    results = [
+        row("cap.experiment.bank", "reference", "upheld", evidence={**unavailable, "preserved": ["consistency"]}),
+        row("cap.experiment.bank", "as-written", "upheld", evidence={**unavailable, "preserved": []}),
+        row("cap.experiment.feed", "reference", "undecided"),
+        row("txn.ac1", "reference", "upheld"),
+    ]
+    assert [(each.consistency, each.availability, each.systems) for each in partition_rows(results)] == [
+        ("preserved", "violated", {"reference": ["bank"]}),
+        ("undecided", "violated", {"as-written": ["bank"]}),
+        ("undecided", "undecided", {"reference": ["feed"]}),
+        ("not tested", "not tested", {"reference": ["transactions"]}),
+    ]
+    assert "not tested" in drawn(render_verify(results), width=80)
+    assert "<td>preserved</td><td>violated</td>" in report_on_claims(results, []).decode()
+    assert partition_rows(results[-1:]) == []
