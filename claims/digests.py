@@ -17,9 +17,6 @@ from importlib.util import resolve_name
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from ..checkers import consistency
-from ..specs.consistency.models import MODELS
-
 PACKAGE: Final = __name__.partition(".")[0]
 PACKAGE_PATH: Final = Path(__file__).parents[1]
 
@@ -57,7 +54,7 @@ def dependencies(roots: Iterable[str], *, leaves: Iterable[str] = ()) -> dict[st
     """Return the modules of upheld that `roots` import, directly or not, including `roots` themselves.
 
     The `leaves` are included too, but their imports are not followed. Imports inside functions count; those under
-    `if TYPE_CHECKING` do not.
+    `if TYPE_CHECKING` and calls of `import_module` do not.
     """
     found = {name: _parse(path.read_bytes()) for name in leaves if (path := _path_of(name))}
     waiting = list(roots)
@@ -66,11 +63,7 @@ def dependencies(roots: Iterable[str], *, leaves: Iterable[str] = ()) -> dict[st
         if name not in found and not name.startswith(UNRELATED) and (path := _path_of(name)):
             found[name] = _parse(path.read_bytes())
             package = name if path.stem == "__init__" else name.rpartition(".")[0]
-            imports = [resolve_name(imported, package) for imported in found[name].imports]
-            waiting += imports
-            if name.startswith(f"{__package__}.") and consistency.__name__ in imports:
-                # A claim that names a consistency model: its checker is imported by name at run time.
-                waiting += (f"{consistency.__package__}.{model.checker}" for model in MODELS.values() if model.checker)
+            waiting += (resolve_name(imported, package) for imported in found[name].imports)
     return found
 
 

@@ -84,7 +84,7 @@ def run(
             runs=runs,
             keeps_going=keep_going,
             results=results,
-            minimises=shrink,
+            shrinks=shrink,
             share_min=require_share,
             counts_states=options.details,
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),

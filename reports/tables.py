@@ -90,7 +90,7 @@ def evidence(row: ClaimResult) -> str:
     if took := row.evidence.get("took_ns"):
         parts.append(f"recovery: median {whole_ms(took['p50'])}, max {whole_ms(took['max'])}")
     if row.mutants_killed is not None:
-        parts.append(f"kills ({kills_label(row)}) {', '.join(row.mutants_killed) or 'no mutant: untested'}")
+        parts.append(f"kills {', '.join(row.mutants_killed) or 'no mutant: untested'} ({kills_label(row)})")
     if row.faults:
         parts.append(listed(row.faults))
     return "; ".join(parts)

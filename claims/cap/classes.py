@@ -11,7 +11,9 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ...harness.experiment import experiment_plan
 from ...harness.simulator.run import run_plan
 from ...harness.system import System
+from ...histories.event import Kind
 from ...histories.evidence import Evidence
+from ...histories.history import History
 from ..claim import Claim, Examination
 from ..parameters import client_timeout_ns
 from .checkers.availability import Availability, CapResult, cap
@@ -43,12 +45,13 @@ class CapExperiment:
         """Return Upheld with the class, the first run that violates each property, and the preserved properties.
 
         A property is preserved if no run violated it or left it undecided (other than vacuously), and some run upheld it.
+        Consistency also requires that some run acknowledged the write.
         """
         experiment = self.system.experiment
         assert experiment is not None, f"{self.system.name} defines an experiment"
         violations: dict[str, Any] = {}
         verdicts: dict[str, list[Verdict]] = {"consistency": [], "availability": []}
-        undecided_reason = ""
+        undecided_reason, has_written = "", False
         for seed in range(PARTITIONS):
             plan = experiment_plan(self.system, variant=variant, mutants=mutants, seed=seed)
             history = run_plan(plan, self.system).evidence.history
@@ -56,6 +59,7 @@ class CapExperiment:
             if isinstance(result.consistency, Upheld) and isinstance(result.availability, Upheld):
                 return Undecided(reason=f"seed {seed}: {result.reason}", checker="cap")
             undecided_reason = undecided_reason or result.reason
+            has_written = has_written or _is_write_acknowledged(history)
             verdicts["consistency"].append(result.consistency)
             verdicts["availability"].append(result.availability)
             for name, explanation in find_violations(result).items():
@@ -63,13 +67,19 @@ class CapExperiment:
         if not violations:
             return Undecided(reason=undecided_reason, checker="cap")
         found = CLASSES[frozenset(violations)]
-        preserved = [name for name in verdicts if name not in violations and _is_preserved(verdicts[name])]
+        at_risk = ("consistency", "availability") if has_written else ("availability",)
+        preserved = [name for name in at_risk if name not in violations and _is_preserved(verdicts[name])]
         return Upheld(
             checker="cap",
             method=f"{found} in {PARTITIONS} partitions",
             operations=2 * PARTITIONS,
             evidence={"class": found, "partitions": PARTITIONS, "given_up": violations, "preserved": preserved},
         )
+
+
+def _is_write_acknowledged(history: History) -> bool:
+    """Return whether the experiment's write, which precedes its final read, succeeded. If not, no read can be stale."""
+    return any(write.outcome is Kind.OK for write in list(history.operations)[-2:-1])
 
 
 def _is_preserved(verdicts: Sequence[Verdict]) -> bool:

@@ -14,7 +14,7 @@ from upheld.claims.consensus import multipaxos, raft
 from upheld.claims.convergence import chat
 from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
-from upheld.claims.replication import catalog
+from upheld.claims.replication import catalog, profiles
 from upheld.claims.sharding import orders
 from upheld.harness.campaigns.options import Options
 from upheld.harness.system import Experiment, System
@@ -40,6 +40,18 @@ def test_a_system_is_of_the_class_that_it_shows(system: System, variant: str, ke
     verdict = CapExperiment(system)(variant)
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["class"] == kept
+
+
+@pytest.mark.parametrize(
+    ("system", "variant", "preserved"),
+    [
+        pytest.param(raft.SYSTEM, "reference", ["consistency"], id="CP"),
+        pytest.param(chat.SYSTEM, "reference", ["availability"], id="AP"),
+        pytest.param(profiles.SYSTEM, "as-written", [], id="no write is ever acknowledged"),
+    ],
+)
+def test_a_property_is_preserved_only_if_it_was_at_risk(system: System, variant: str, preserved: list[str]) -> None:
+    assert CapExperiment(system)(variant).evidence["preserved"] == preserved
 
 
 def test_an_experiment_that_seems_to_show_both_is_defective() -> None:

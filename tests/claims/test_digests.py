@@ -60,10 +60,6 @@ def test_the_modules_that_are_named_by_strings_exist() -> None:
     assert all(PACKAGE_PATH.joinpath(*name.split(".")[1:]).is_dir() for name in digests.UNRELATED)
 
 
-def test_a_checker_that_a_claim_names_by_its_consistency_model_is_a_dependency() -> None:
-    assert "upheld.checkers.sessions" in " ".join(dependencies(["upheld.claims.replication.profiles"]))
-
-
 def test_stored_results_depend_on_their_system_and_its_checkers_only(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -54,7 +54,7 @@ CAMPAIGNS = [
 @pytest.fixture(scope="module", params=CAMPAIGNS)
 def campaign(request: pytest.FixtureRequest) -> dict[str, Any]:
     system, variant, runs = request.param
-    return {"system": system, "variant": variant, "runs": runs, "minimises": False}
+    return {"system": system, "variant": variant, "runs": runs, "shrinks": False}
 
 
 @pytest.fixture(scope="module")
@@ -87,10 +87,10 @@ def test_what_is_gone_on_with_gives_the_same_file_and_the_same_rows(
 
 def test_a_finished_file_is_summed_up_and_no_run_is_made_but_the_first(registry: Registry, tmp_path: Path) -> None:
     path = tmp_path / "results.jsonl"
-    first = keep_going(registry, "counter", results=path, runs=20, minimises=False)
+    first = keep_going(registry, "counter", results=path, runs=20, shrinks=False)
     text = path.read_text().replace('"operations":3', '"operations":1003')
     path.write_text(text)
-    again = keep_going(registry, "counter", results=path, runs=20, minimises=False)
+    again = keep_going(registry, "counter", results=path, runs=20, shrinks=False)
     more = [row.operations for row in again.claims]
     assert more != [row.operations for row in first.claims]
     assert path.read_text() == text
@@ -102,21 +102,21 @@ def test_all_runs_that_fail_are_counted_and_the_first_is_made_minimal(registry: 
     (failure,) = row.failures
     assert failure.anomaly == row.anomaly == "count-repeats"
     assert failure.runs > 1
-    assert row.reason == f"{failure.runs} runs refute it"
+    assert row.reason == f"refuted by {failure.runs} runs"
     assert (row.plan_operations, row.seed) == (4, failure.seed)
     assert row.replay == failure.replay
     assert row.replay is not None
 
 
 def test_it_may_leave_failures_as_they_are(registry: Registry) -> None:
-    found = keep_going(registry, "counter", variant="as-written", runs=40, minimises=False)
+    found = keep_going(registry, "counter", variant="as-written", runs=40, shrinks=False)
     (row,) = (row for row in found.claims if row.verdict == "refuted")
     assert (row.plan_operations, row.replay, row.story) == (None, None, ())
     assert row.seed is not None
 
 
 def test_the_runs_of_a_group_are_told_with_the_faults_that_never_fired(registry: Registry) -> None:
-    (group,) = keep_going(registry, "chat", runs=1, seed=1, minimises=False).groups
+    (group,) = keep_going(registry, "chat", runs=1, seed=1, shrinks=False).groups
     assert (group.system, group.workload, group.profile, group.runs) == ("chat", "conversation", "storm", 1)
     assert group.completed + sum(group.unproven.values()) == 1
     assert {"crash", "loss", "delay"} <= group.faults.keys()
@@ -124,10 +124,10 @@ def test_the_runs_of_a_group_are_told_with_the_faults_that_never_fired(registry:
 
 
 def test_a_kind_of_fault_that_never_fires_leaves_claims_undecided(registry: Registry) -> None:
-    found = keep_going(registry, "chat", runs=1, seed=1, minimises=False)
+    found = keep_going(registry, "chat", runs=1, seed=1, shrinks=False)
     reasons = [row.reason for row in found.claims if row.verdict == "undecided" and row.runs]
     assert reasons
-    assert all("changed anything in any run" in reason for reason in reasons)
+    assert all("these faults never had an effect" in reason for reason in reasons)
 
 
 def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
@@ -147,7 +147,7 @@ def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
         for share in (0.5, 0.51)
     }
     assert rows[0.5].verdict == "upheld"
-    assert rows[0.51].reason == ("only 50.0 % of 20 runs completed the workload's minimum while faults acted, not 51 %")
+    assert rows[0.51].reason == ("only 50.0% of 20 runs completed the workload's minimum under faults; 51% required")
 
 
 @pytest.mark.parametrize(
@@ -183,7 +183,7 @@ def test_a_system_that_runs_differently_now_is_not_gone_on_with(registry: Regist
     keep_going(registry, "counter", results=path, runs=5)
     digest = lines(path)[1]["runs"][0]["digest"]
     path.write_text(path.read_text().replace(digest, "0" * len(digest)))
-    with pytest.raises(UsageError, match="was begun by another system: the first run of counter"):
+    with pytest.raises(UsageError, match=r"written for another system \(the first run of counter"):
         keep_going(registry, "counter", results=path, runs=5)
 
 
@@ -222,9 +222,9 @@ def test_a_lack_of_memory_in_a_node_ends_the_run_and_is_no_finding(registry: Reg
 
 
 def test_a_campaign_whose_time_is_up_before_its_first_run_ends_at_once(registry: Registry) -> None:
-    found = keep_going(registry, "counter", runs=10**9, budget_s=0.0, minimises=False)
+    found = keep_going(registry, "counter", runs=10**9, time_limit_s=0.0, shrinks=False)
     (group,) = found.groups
-    assert (group.runs, group.asked, group.cut_short) == (0, 10**9, "the time was up")
+    assert (group.runs, group.asked, group.cut_short) == (0, 10**9, "the time limit was reached")
     assert {row.verdict for row in found.claims} == {"undecided"}
 
 
@@ -233,8 +233,8 @@ def test_a_campaign_that_ended_early_upholds_what_had_all_the_runs_that_it_needs
 ) -> None:
     def after(seeds: int, runs: int) -> dict[str, str]:
         monkeypatch.setattr("upheld.harness.campaigns.runner.time", SimpleNamespace(time=count().__next__))
-        found = keep_going(registry, "counter", runs=runs, budget_s=seeds, minimises=False)
-        assert {group.cut_short for group in found.groups} == {"the time was up"}
+        found = keep_going(registry, "counter", runs=runs, time_limit_s=seeds, shrinks=False)
+        assert {group.cut_short for group in found.groups} == {"the time limit was reached"}
         return {row.id: row.verdict for row in found.claims if row.kind == "always"}
 
     assert set(after(4, runs=8).values()) == {"undecided"}

@@ -75,7 +75,7 @@ def test_variations_do_not_depend_on_which_run_was_done_first() -> None:
 
 @pytest.mark.parametrize(
     ("how", "reason"),
-    [({"variant": "as-written"}, "no claim holds chat as-written"), ({"keeps_going": True}, "leave one of them out")],
+    [({"variant": "as-written"}, "no claim checks chat as-written"), ({"keeps_going": True}, "omit one of them")],
 )
 def test_what_cannot_be_guided_is_refused(how: dict[str, Any], reason: str) -> None:
     with pytest.raises(UsageError, match=reason):

@@ -60,14 +60,14 @@ class TestAlways:
         claims = counters.select(["counter.counts"])
         (row,) = verify(claims, counters, Options(runs=1_000, time_limit_s=0.0))
         assert row.verdict == "undecided"
-        assert "and it needs 1000, and the time was up" in row.reason
+        assert "of the 1000 needed; the time limit was reached" in row.reason
 
 
 def test_a_failure_is_told_before_all_is_done(counters: Registry) -> None:
     told: list[CampaignProgress] = []
     verify(counters.select(["counter.counts"]), counters, Options(runs=5, progress=told.append), ("as-written",))
     (news,) = (each.news for each in told if each.news)
-    assert news.startswith("found about counter as-written: the counts are [")
+    assert news.startswith("counter as-written violates counter.counts: the counts are [")
 
 
 def test_what_sometimes_happens_is_no_such_failure(counters: Registry) -> None:
@@ -84,7 +84,7 @@ class TestSometimes:
     def test_none_that_shows_it_leaves_it_undecided(self, rows: dict[tuple[str, str], ClaimResult]) -> None:
         row = rows["counter.five", "as-written"]
         assert row.verdict == "undecided"
-        assert "could have shown it" in row.reason
+        assert "no witness in" in row.reason
 
 
 def test_an_examination_needs_no_runs(rows: dict[tuple[str, str], ClaimResult]) -> None:

@@ -22,7 +22,7 @@ def test_a_report_shows_what_depends_on_what_where_consistency_is_asked_for(uphe
         "1 invoke read\n1 ok read 2\n1 invoke read\n1 ok read 1\n"
     )
     assert upheld("report", "back.txt", "--consistency", "causal.weak", "-o", "causal.html").status == 0
-    assert "What depends on what" in Path("causal.html").read_text()
+    assert "Dependency graph" in Path("causal.html").read_text()
 
 
 def test_a_verification_ends_with_a_report_and_each_run_can_have_its_own(upheld: Callable[..., Any]) -> None:

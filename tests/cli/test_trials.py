@@ -33,8 +33,9 @@ def refuted(upheld: Callable[..., Any]) -> dict[str, Any]:
 def test_verifying_says_what_came_of_references_first_and_then_what_others_do(upheld: Callable[..., Any]) -> None:
     result = upheld("verify", CELL, "--runs", "10", *INLINE)
     assert result.status == 0, result.err
-    assert result.out.startswith("✓ upheld     references: 1 upheld; other variants: 1 refuted\n")
-    assert re.search(r"^✗ Claimed: the cell is linearizable.* Found: .* must return ", result.out, re.MULTILINE)
+    assert result.out.startswith("✓ upheld     references: 1 upheld\n             other variants: 1 refuted\n")
+    finding = r"^✗ .*cell as-written violates cell.linearizable\n +Claim: the cell is linearizable.*\n.* must return "
+    assert re.search(finding, result.out, re.MULTILINE)
     assert re.search(r"^    upheld replay cell/as-written-cell.linearizable-\d+$", result.out, re.MULTILINE)
     assert result.out.endswith("\nreport: runs/report.html\n")
 
@@ -43,7 +44,7 @@ def test_with_details_there_is_a_row_a_variant_and_a_story_below_what_is_refuted
     result = upheld("verify", CELL, "--runs", "10", *INLINE, "--details")
     assert result.status == 0, result.err
     assert re.search(
-        r"✓ upheld +cell\.linearizable  reference +10 runs, [\d,]+ operations; fails in .*; crash", result.out
+        r"✓ upheld +cell\.linearizable  reference +10 runs, [\d,]+ operations; failure rate below .*; crash", result.out
     )
     assert re.search(r"✗ refuted +cell\.linearizable  as-written .*minimal: \d+ operations, \d+ faults?", result.out)
     assert " must return " in result.out
@@ -117,7 +118,7 @@ class TestReplay:
         process = start("replay", "latest", cwd=Path.cwd())
         out, _ = process.communicate()
         assert process.returncode == 0
-        assert b"This failure no longer occurs: the system answers otherwise since event " in out
+        assert b"This failure no longer occurs: the history differs from event " in out
 
     def test_that_gives_another_run_of_the_same_code_is_no_replay(
         self, upheld: Callable[..., Any], refuted: dict[str, Any]
@@ -178,3 +179,13 @@ def _growing(store: Path, process: subprocess.Popen[bytes]) -> Path:
                 return path
         time.sleep(0.01)
     raise AssertionError("no run was seen in progress")
+
+
+@pytest.mark.parametrize(
+    "options",
+    ["--executor inline --time-limit 10m --determinism virtual", "--engine inline --budget 10m --fences virtual"],
+    ids=["new", "old"],
+)
+def test_renamed_options_are_accepted_under_both_names(options: str, upheld: Callable[..., Any]) -> None:
+    result = upheld("run", CELL, "--variant", "as-written", *options.split(), "--json")
+    assert json.loads(Path(json.loads(result.out)["claims"][0]["plan"]).read_text())["fences"] == "virtual"

@@ -87,12 +87,12 @@ def test_a_narrow_terminal_folds_the_evidence_and_loses_nothing(
 
 
 def test_a_claim_that_kills_no_mutant_is_untested() -> None:
-    assert evidence(RESULTS[3]).endswith("kills no mutant: untested")
+    assert evidence(RESULTS[3]).endswith("kills no mutant: untested (stored)")
     assert "kills" not in evidence(RESULTS[2])
 
 
 def test_no_results_are_no_verdict(drawn: Callable[..., Any]) -> None:
-    assert drawn(claims_table([])).strip() == "no claim was put to the test"
+    assert drawn(claims_table([])).strip() == "no claim was tested"
 
 
 def test_the_runs_table_says_what_each_run_showed(drawn: Callable[..., Any], golden: Callable[..., Any]) -> None:
@@ -145,7 +145,7 @@ def test_a_verdict_in_words(case: str, drawn: Callable[..., Any]) -> None:
 def test_the_conclusion_counts_everything(drawn: Callable[..., Any]) -> None:
     words = ["upheld", "refuted", "upheld"]
     assert drawn(conclusion(words)) == "3 histories: 2 upheld, 1 refuted\n"
-    assert drawn(conclusion(words[:1], 2)) == "1 history: 1 upheld; 2 could not be judged\n"
+    assert drawn(conclusion(words[:1], 2)) == "1 history: 1 upheld; 2 could not be checked\n"
     assert drawn(conclusion([], 0, interrupted=True)) == "0 histories: no verdict; interrupted before the end\n"
 
 

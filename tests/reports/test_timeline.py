@@ -57,7 +57,7 @@ def test_a_process_that_ended_leaves_its_column_to_its_successor(
 def test_a_retry_stands_within_its_operation(drawn: Callable[..., Any]) -> None:
     text = "0 invoke get x:\n1 invoke get x:\nretries info get x: 0 node=n2\n1 ok get x: null\n0 ok get x: null\n"
     lines = drawn(DrawnHistory(parse(text))).splitlines()
-    assert lines[3].split() == ["2", "│", "again,", "to", "n2", "│"]
+    assert lines[3].split() == ["2", "│", "retry", "to", "n2", "│"]
     assert len(drawn(DrawnHistory(parse(text), view=View(processes=("1",)))).splitlines()) == 3
 
 
@@ -86,8 +86,8 @@ def test_of_a_long_history_only_what_is_near_the_anomaly_is_drawn(
 def test_of_a_long_history_without_an_anomaly_the_beginning_is_drawn(drawn: Callable[..., Any]) -> None:
     lines = drawn(DrawnHistory(LONG)).splitlines()
     assert lines[WHOLE_MAX + 1 :] == [
-        "⋮ 406 events left out",
-        "200 of 606 events drawn; --around N, --time, --process, --key, --node choose, --all draws all",
+        "⋮ 406 events omitted",
+        "200 of 606 events shown; select with --around N, --time, --process, --key, --node or --all",
     ]
 
 
@@ -103,12 +103,12 @@ def test_on_a_narrow_terminal_the_columns_of_the_anomaly_come_first(width: int, 
     lines = drawn(DrawnHistory(CROWD, marked={10}), width=width).splitlines()
     assert "10" in lines[0].split()
     assert max(map(len, lines)) <= width
-    assert "no room for" in " ".join(lines)
+    assert "columns hidden" in " ".join(lines)
 
 
 def test_columns_get_narrower_before_any_is_left_out(drawn: Callable[..., Any], golden: Callable[..., Any]) -> None:
     golden("timeline-narrow.txt", drawn(DrawnHistory(LIVES), width=40))
-    assert "no room" not in drawn(DrawnHistory(CROWD), width=210)
+    assert "hidden" not in drawn(DrawnHistory(CROWD), width=210)
 
 
 def test_the_band_is_darker_where_more_faults_are_in_force(drawn: Callable[..., Any]) -> None:
@@ -132,20 +132,20 @@ VIEWS = {
 def test_a_view_leaves_out_what_was_not_asked_for_but_never_a_fault(case: str, drawn: Callable[..., Any]) -> None:
     view, expected = VIEWS[case]
     lines = drawn(DrawnHistory(LIVES, view=view)).splitlines()[1:]
-    assert [int(line.split()[0]) for line in lines if "no answer" not in line] == expected
+    assert [int(line.split()[0]) for line in lines if "pending" not in line] == expected
 
 
 def test_only_what_lies_between_two_times_is_drawn(drawn: Callable[..., Any]) -> None:
     view = View(since_ns=1_200_000, until_ns=2_500_000)
     lines = drawn(DrawnHistory(STALE, view=view)).splitlines()
     assert [line.split()[0] for line in lines[2:5]] == ["1", "2", "3"]
-    assert lines[1] == lines[5] == "⋮ 1 event left out"
+    assert lines[1] == lines[5] == "⋮ 1 event omitted"
 
 
 def test_around_an_event_shows_twenty_on_each_side(drawn: Callable[..., Any]) -> None:
     lines = drawn(DrawnHistory(LONG, view=View(around=300))).splitlines()
     assert [line.split()[0] for line in lines[2:-2]] == [str(index) for index in range(280, 321)]
-    assert lines[1] == "⋮ 280 events left out"
+    assert lines[1] == "⋮ 280 events omitted"
 
 
 def test_what_cannot_be_printed_is_spelt_out(drawn: Callable[..., Any]) -> None:
@@ -176,4 +176,4 @@ def test_every_event_has_a_line_and_no_two_open_operations_share_a_column(
         assert line.count("│") == open_now - (event.kind is not Kind.INVOKE)
         open_now += 1 if event.kind is Kind.INVOKE else -1
     assert len(lines) == len(events) + (open_now > 0)
-    assert "".join(lines[len(events) :]).count("┊ no answer") == open_now
+    assert "".join(lines[len(events) :]).count("┊ pending") == open_now

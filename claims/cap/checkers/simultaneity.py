@@ -37,7 +37,7 @@ class Simultaneous(SafetyProperty):
         if first.time == note.time:
             return None
         late = milliseconds(note.time - first.time)
-        headline = f"{first.node} applied index {index} {late} before {note.node} did:"
+        headline = f"{first.node} applied index {index}, and {note.node} applied it {late} later:"
         return tell("different-data", headline, first, note, because=RULE)
 
 
