@@ -30,7 +30,7 @@ from upheld.specs.generation import Order, generate
 
 LONG = Order(model="kv", operations=100_000, processes=20, keys=2_000, pending=0.01, failing=0.02, anomaly="stale-read")
 VISITS = 5
-DRAWN = "requestAnimationFrame(() => told( => const done = arguments[0]; requestAnimationFrame(() => requestAnimationFrame(() => done( => requestAnimationFrame(() => told(performance.now())))"
+DRAWN = "const done = arguments[0]; requestAnimationFrame(() => requestAnimationFrame(() => done(performance.now())))"
 
 
 def made(folder: Path) -> Path:

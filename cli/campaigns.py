@@ -100,9 +100,9 @@ def progress_reporter(line: ProgressLine) -> Report:
             line.clear()
             complain(progress.news)
         rate = (progress.done - progress.resumed) / max(monotonic() - begun, 0.001)
-        parts = [f"{progress.done:,} of {progress.planned:,} runs"]
+        parts = [f"{progress.done:,} of {progress.planned:,} runs"] if progress.planned else []
         parts += [f"{rate:,.0f}/s"] if progress.done < progress.planned else []
-        parts += [f"now {progress.doing}"] if progress.doing else []
+        parts += [f"now {progress.doing}" if parts else progress.doing] if progress.doing else []
         line.told = ", ".join(parts) + _format_refuted(progress.failures)
 
     return report

@@ -26,7 +26,7 @@ class Picture {
         html("div", { class: "stepper" },
           button("‹", "Step back", () => this.select(this.at - 1)), this.slider, button("›", "Step forward", () => this.select(this.at + 1))),
         html("div", { class: "zooms" }, this.onward,
-          button("−", this.enlarge(1 / 1.4)), button("+", "Larger" => "Zoom out", () => this.enlarge(1 / 1.4)), button("+", "Zoom in" => this.enlarge(1 / 1.4)), button("+", "Larger", () => this.enlarge(1.4)), this.scale)),
+          button("−", "Zoom out", () => this.enlarge(1 / 1.4)), button("+", "Zoom in", () => this.enlarge(1.4)), this.scale)),
       html("div", { class: "frame" }, this.names, this.scroller),
       html("div", { class: "below" }, this.status, this.detail), this.steps, this.card);
     this.paper.addEventListener("pointermove", (event) => this.hover(event));
