@@ -1,1 +1,3 @@
-"""For the test suites of others: a pytest plugin, Hypothesis strategies, and laws for what they write themselves."""
+"""Tools for users' test suites: a pytest plugin, Hypothesis strategies and contract tests."""
+
+__all__: list[str] = []

@@ -1,4 +1,4 @@
-"""One test, one campaign: what the marker `upheld` asks for, and how it ends in words."""
+"""The implementation of the `upheld` pytest marker: parse its arguments, run the campaign and format a failure."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import msgspec
 import pytest
 from rich.console import Console, Group, RenderableType
 
+from ..aliases import renamed_parameters
 from ..claims.registry import Registry, load, open_registry
 from ..claims.results import ClaimResult
 from ..claims.verification import verify
@@ -21,21 +22,44 @@ from ..harness.plan import Fences
 from ..histories.errors import UsageError
 from ..reports.tables import claim_row
 
+__all__ = [
+    "Asked",
+    "MarkerArguments",
+    "again",
+    "asked",
+    "beside",
+    "docket_of",
+    "find_unexpected_results",
+    "first_seed",
+    "format_failure",
+    "hold",
+    "judge",
+    "parse_markers",
+    "registry_of",
+    "render_text",
+    "rerun_command",
+    "resolve_system",
+    "run_campaign",
+    "story",
+    "text_of",
+]
 
-class Asked(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+
+class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The arguments of `@pytest.mark.upheld(...)`.
 
     Attributes:
-        system: its name, its module, or its file, which is looked for beside the test; by default the file of the test.
-        claims: ids of claims; by default all that its reference must have.
-        variant: which way to build it.
-        mutant: what to break in it: the name of a mutant, or several joined by `+`.
-        expect: `refuted` where the test passes when the claims fail: each that is named, or any where none is. So a suite
-            shows that its claims catch a mutant.
-        runs: how many judged runs each claim needs.
-        jobs: processes; with one, everything runs in that of the test, and a seed that hangs takes the test with it.
-        fences: `virtual` for nodes that have clocks and dice of their own.
-        undecided: what becomes of the test when nobody knows: `fail` or `skip`. It never passes.
+        system: The system's name, module or file. A file is relative to the test's directory. Default: the test file.
+        claims: The ids of the claims to check. Default: all claims required of the reference variant.
+        variant: The variant of the system to run.
+        mutant: The name of a mutant to apply, or several joined by `+`.
+        expect: With `refuted`, the test passes if every named claim is refuted, or any claim if none is named. Use this
+            to show that the claims catch a mutant.
+        runs: The number of conclusive runs required per claim.
+        jobs: The number of worker processes. With 1, runs use the test's process, so a seed that hangs also hangs the
+            test.
+        fences: The determinism guard mode. Use `virtual` for nodes that call the system clock or RNG.
+        undecided: Whether an undecided verdict makes the test `fail` or `skip`. It never passes.
     """
 
     system: str = ""
@@ -49,100 +73,115 @@ class Asked(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     undecided: Literal["fail", "skip"] = "fail"
 
 
-def asked(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> Asked:
-    """What the markers of a test in this file ask for, the closest first.
+def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> MarkerArguments:
+    """Merge the `upheld` markers of a test. Closer markers take precedence, so a class can set defaults for its tests.
 
-    What one of them leaves open is taken from the next, so a class can name the system, and its tests the claims. `runs`
-    takes the place of their own number.
+    Args:
+        marks: The markers, closest first.
+        file: The test file.
+        runs: If given, overrides the markers' number of runs.
 
     Raises:
-        UsageError: the marker has no such argument, or no such value for it.
+        UsageError: An argument is unknown, positional or has an invalid value.
     """
-    told = {name: value for mark in reversed(marks) for name, value in mark.kwargs.items()}
-    known = f"The arguments of @pytest.mark.upheld are {', '.join(Asked.__struct_fields__)}, each by its name"
+    merged = {name: value for mark in reversed(marks) for name, value in mark.kwargs.items()}
+    usage = f"@pytest.mark.upheld takes only keyword arguments: {', '.join(MarkerArguments.__struct_fields__)}"
     if any(mark.args for mark in marks):
-        raise UsageError(known)
+        raise UsageError(usage)
     try:
-        found = msgspec.convert({**told, **({"runs": runs} if runs else {})}, Asked)
+        arguments = msgspec.convert({**merged, **({"runs": runs} if runs else {})}, MarkerArguments)
     except msgspec.ValidationError as error:
-        raise UsageError(f"{error}. {known}") from error
-    return msgspec.structs.replace(found, system=beside(found.system, file))
+        raise UsageError(f"{error}. {usage}") from error
+    return msgspec.structs.replace(arguments, system=resolve_system(arguments.system, file))
 
 
-def beside(system: str, file: Path) -> str:
-    """The system that a test in this file means: files are looked for beside it, and the file itself is meant by ""."""
+def resolve_system(system: str, file: Path) -> str:
+    """Resolve a `.py` path relative to the test file's directory, and "" to the test file. Return other names unchanged."""
     return str((file.parent / (system or file.name)).resolve()) if system.endswith(".py") or not system else system
 
 
 def registry_of(system: str) -> Registry:
-    """Where a system is found: a file has a registry of its own, and need not wait for all others."""
+    """Return a registry that contains the system. A file gets its own registry, which avoids loading all other systems."""
     return Registry((load(system),)) if system.endswith(".py") else open_registry([system])
 
 
-docket_of = registry_of
-"""Another name for it, which test suites may use."""
-
-
-def hold(told: Asked, *, seed: int, store: Path) -> list[ClaimResult]:
-    """Put the claims to the test; answers those that are not what the test expects.
+@renamed_parameters(told="arguments")
+def find_unexpected_results(arguments: MarkerArguments, *, seed: int, store: Path) -> list[ClaimResult]:
+    """Run the campaign and return the results whose verdict differs from the expected one.
 
     Raises:
-        UsageError: there is no such system, claim, variant or mutant, or a claim says nothing about it.
-        NondeterministicRun: the system is not deterministic.
+        UsageError: The system, a claim, the variant or a mutant is unknown, or a claim does not apply to the variant.
+        NondeterministicRun: The system is not deterministic.
     """
-    judged = judge(told, seed=seed, store=store)
-    unexpected = [row for row in judged if row.verdict != told.expect]
-    is_caught = told.expect == "refuted" and not told.claims and len(unexpected) < len(judged)
+    results = run_campaign(arguments, seed=seed, store=store)
+    unexpected = [row for row in results if row.verdict != arguments.expect]
+    is_caught = arguments.expect == "refuted" and not arguments.claims and len(unexpected) < len(results)
     return [] if is_caught else unexpected
 
 
-def judge(told: Asked, *, seed: int, store: Path) -> list[ClaimResult]:
-    """Put the claims to the test; answers what came of each.
+@renamed_parameters(told="arguments")
+def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[ClaimResult]:
+    """Run the campaign and return the result of each claim.
 
     Raises:
-        UsageError: there is no such system, claim, variant or mutant, or a claim says nothing about it.
-        NondeterministicRun: the system is not deterministic.
+        UsageError: The system, a claim, the variant or a mutant is unknown, or a claim does not apply to the variant.
+        NondeterministicRun: The system is not deterministic.
     """
-    registry = registry_of(told.system)
-    mutants = tuple(filter(None, told.mutant.split("+")))
-    registry.system(told.system).variant(told.variant, mutants)
-    named = [told.claims] if isinstance(told.claims, str) else told.claims
+    registry = registry_of(arguments.system)
+    mutants = tuple(filter(None, arguments.mutant.split("+")))
+    registry.system(arguments.system).variant(arguments.variant, mutants)
+    named = [arguments.claims] if isinstance(arguments.claims, str) else arguments.claims
     options = Options(
         mutants=mutants,
-        runs=told.runs,
-        engine=engine("inline" if told.jobs == 1 else "local", jobs=told.jobs),
+        runs=arguments.runs,
+        engine=engine("inline" if arguments.jobs == 1 else "local", jobs=arguments.jobs),
         seed=seed,
-        fences=told.fences,
+        fences=arguments.fences,
         store=Store(store),
     )
-    rows = verify(registry.select(named or [told.system]), registry, options, (told.variant,))
-    judged = [row for row in rows if named or row.required]
-    silent = {name for name in named if name in registry.claims} - {row.id for row in judged}
-    if silent or not judged:
-        raise UsageError(f"{min(silent, default='no claim')} says nothing about {told.system} {told.variant}")
-    return judged
+    rows = verify(registry.select(named or [arguments.system]), registry, options, (arguments.variant,))
+    results = [row for row in rows if named or row.required]
+    inapplicable = {name for name in named if name in registry.claims} - {row.id for row in results}
+    if inapplicable or not results:
+        problem = f"{min(inapplicable)} does not apply" if inapplicable else "no claim applies"
+        raise UsageError(f"{problem} to {arguments.system} {arguments.variant}")
+    return results
 
 
-def story(rows: Sequence[ClaimResult], again: str) -> str:
-    """Why these claims are not upheld, the lines that replay their minimal runs, and the one that runs the test again."""
-    return f"{text_of(map(claim_row, rows))}\nreplay it:\n    {again}"
+@renamed_parameters(again="command")
+def format_failure(rows: Sequence[ClaimResult], command: str) -> str:
+    """Return a test's failure message: the results with their replay commands, then the `command` that reruns the test."""
+    return f"{render_text(map(claim_row, rows))}\nreplay it:\n    {command}"
 
 
-def first_seed(rows: Iterable[ClaimResult], begun: int) -> int:
-    """The seed to begin with so that the test fails at once; where no run failed, that with which it had begun."""
-    return min((row.seed for row in rows if row.verdict == "refuted" and row.seed is not None), default=begun)
+@renamed_parameters(begun="default")
+def first_seed(rows: Iterable[ClaimResult], default: int) -> int:
+    """Return the lowest seed that refuted a claim, or `default` if there is none."""
+    return min((row.seed for row in rows if row.verdict == "refuted" and row.seed is not None), default=default)
 
 
-def again(test: str, **options: object) -> str:
-    """The line that runs one test again."""
+def rerun_command(test: str, **options: object) -> str:
+    """Return the shell command that reruns one test, with an `--upheld-NAME` option for each value that is not None."""
     return shlex.join(
         ["pytest", test, *(f"--upheld-{name}={value}" for name, value in options.items() if value is not None)]
     )
 
 
-def text_of(parts: Iterable[RenderableType]) -> str:
-    """What a terminal would show, as plain text with lines of any length."""
+def render_text(parts: Iterable[RenderableType]) -> str:
+    """Render Rich objects as plain text, without wrapping lines."""
     console = Console(color_system=None, width=100_000, highlight=False, markup=False, emoji=False)
-    with console.capture() as drawn:
+    with console.capture() as captured:
         console.print(Group(*parts))
-    return "\n".join(line.rstrip() for line in drawn.get().splitlines())
+    return "\n".join(line.rstrip() for line in captured.get().splitlines())
+
+
+# Aliases for the names used by earlier releases.
+Asked = MarkerArguments
+again = rerun_command
+asked = parse_markers
+beside = resolve_system
+docket_of = registry_of
+hold = find_unexpected_results
+judge = run_campaign
+story = format_failure
+text_of = render_text

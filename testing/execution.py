@@ -1,7 +1,7 @@
-"""Operations of concurrent clients on one object, in the order in which they take effect, and the history that clients see.
+"""Construction of a concurrent history from a sequence of operations in linearization order.
 
-Everything is said of each operation by itself: how long before its effect it begins, how long after it ends. So any of them
-can be taken away, and the rest is an execution again. That is what lets failures shrink.
+Each operation specifies its own invocation and completion relative to its linearization point. Removing any operation
+therefore leaves a valid execution, which lets Hypothesis shrink failures.
 """
 
 from __future__ import annotations
@@ -12,23 +12,26 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
+from ..aliases import renamed_parameters
 from ..histories.event import MISSING, Event, Kind, Missing
 from ..histories.history import History
 from ..histories.values import Value, identity
 from ..specs.generation.execution import Objects
 from ..specs.model import Call, Model
 
+__all__ = ["Execution", "ScheduledOperation", "Use"]
 
-class Use(NamedTuple):
-    """One operation.
+
+class ScheduledOperation(NamedTuple):
+    """One operation of an execution, with its timing and outcome.
 
     Attributes:
-        call: what is asked for.
-        slot: which client asks.
-        early, late: for how many effects of others before and after its own it is open, as far as its client is free.
-        ending: `ok`, `info`, or `fail`; None leaves it open for ever.
-        takes_effect: whether it does, where nobody hears of it.
-        choice: which of the outcomes that the object may choose from.
+        call: The action, key and argument.
+        slot: The index of the client that invokes it.
+        early, late: How many other linearization points it spans before and after its own, if its client is free.
+        ending: The completion type (`ok`, `info` or `fail`), or None if it never completes.
+        takes_effect: Whether it takes effect if its outcome is indeterminate.
+        choice: Selects the outcome if the model is nondeterministic.
     """
 
     call: Call
@@ -40,79 +43,88 @@ class Use(NamedTuple):
     choice: int = 0
 
 
+Use = ScheduledOperation
+"""Alias of `ScheduledOperation`."""
+
+
 @dataclass
 class Execution:
-    """What such operations come to.
+    """A sequence of operations applied to a model, from which valid and mutated histories can be built.
 
     Attributes:
-        model: the object.
-        uses: the operations, in the order of their effects.
-        clients: how many there are.
-        results: what each of them is answered; MISSING where there was no effect.
+        model: The sequential model.
+        uses: The operations, in linearization order.
+        clients: The number of clients.
+        results: The result of each operation, or MISSING if it had no effect.
     """
 
     model: Model[Any]
-    uses: Sequence[Use]
+    uses: Sequence[ScheduledOperation]
     clients: int
     results: list[Value | Missing] = field(default_factory=list)
-    _names: list[int] = field(default_factory=list)
+    _processes: list[int] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        """Let all of them take effect."""
+        """Apply the operations to the model, recording each result and state."""
         self._objects = Objects(self.model)
-        self._moments: list[dict[Any, Any]] = [{}]
-        names = list(range(self.clients))
-        for use in self.uses:
-            self._names.append(names[use.slot])
-            happens = use.ending is Kind.OK or (use.takes_effect and use.ending is not Kind.FAIL)
-            self.results.append(self._objects.perform(use.call, use.choice, names[use.slot]) if happens else MISSING)
-            self._moments.append(dict(self._objects.states))
-            if use.ending in {None, Kind.INFO}:
-                names[use.slot] += self.clients  # a process ends with its first operation that nobody knows about
+        self._snapshots: list[dict[Any, Any]] = [{}]
+        processes = list(range(self.clients))
+        for op in self.uses:
+            self._processes.append(processes[op.slot])
+            happens = op.ending is Kind.OK or (op.takes_effect and op.ending is not Kind.FAIL)
+            self.results.append(self._objects.perform(op.call, op.choice, processes[op.slot]) if happens else MISSING)
+            self._snapshots.append(dict(self._objects.states))
+            if op.ending in {None, Kind.INFO}:
+                processes[op.slot] += self.clients  # an indeterminate operation is the last one of its process
 
-    def lies(self) -> list[tuple[int, Value]]:
-        """Which ok operation could be answered with what else: with what is right at another moment, and not at its own."""
+    def mutations(self) -> list[tuple[int, Value]]:
+        """Return (index, result) for each different result that an `ok` operation would have had at another point."""
         return [
-            (at, lie)
-            for at, (use, result) in enumerate(zip(self.uses, self.results, strict=True))
-            if use.ending is Kind.OK and not isinstance(result, Missing)
-            for lie in self._other_answers(use, self._names[at], result)
+            (index, other)
+            for index, (op, result) in enumerate(zip(self.uses, self.results, strict=True))
+            if op.ending is Kind.OK and not isinstance(result, Missing)
+            for other in self._other_results(op, self._processes[index], result)
         ]
 
-    def _other_answers(self, use: Use, process: int, result: Value) -> list[Value]:
-        answers: dict[Any, Value] = {}
-        for states in self._moments:
-            self._objects.states = dict(states)
-            answer = self._objects.perform(use.call, use.choice, process)
-            if not isinstance(answer, Missing):
-                answers[identity(answer)] = answer
-        answers.pop(identity(result), None)
-        return list(answers.values())
+    def lies(self) -> list[tuple[int, Value]]:
+        """Return `mutations()`; this is its former name."""
+        return self.mutations()
 
-    def history(self, lie: tuple[int, Value] | None = None) -> History:
-        """What clients see; of a lie, one of them sees that instead of the truth."""
-        told = sorted(self._events(*lie or (-1, None)), key=lambda each: each[0])
-        return History.of_events(event for _, event in told)
+    def _other_results(self, op: ScheduledOperation, process: int, result: Value) -> list[Value]:
+        others: dict[Any, Value] = {}
+        for states in self._snapshots:
+            self._objects.states = dict(states)
+            other = self._objects.perform(op.call, op.choice, process)
+            if not isinstance(other, Missing):
+                others[identity(other)] = other
+        others.pop(identity(result), None)
+        return list(others.values())
+
+    @renamed_parameters(lie="mutation")
+    def history(self, mutation: tuple[int, Value] | None = None) -> History:
+        """Return the history that the clients observe. If `mutation` is given as (index, result), replace that result."""
+        events = sorted(self._events(*mutation or (-1, None)), key=lambda each: each[0])
+        return History.of_events(event for _, event in events)
 
     def mutated(self, choice: int) -> History:
-        """What clients see when one of them is told one of the lies."""
-        lies = self.lies()
-        return self.history(lies[choice % len(lies)])
+        """Return the history with one of `mutations()` applied, selected by `choice` modulo their number."""
+        mutations = self.lies()  # a subclass may override either name
+        return self.history(mutations[choice % len(mutations)])
 
-    def _events(self, liar: int, lie: Value) -> Iterator[tuple[tuple[int, ...], Event]]:
-        """Each event with its place: the effect that it comes before or after."""
+    def _events(self, mutated_index: int, mutated_result: Value) -> Iterator[tuple[tuple[int, ...], Event]]:
+        """Yield each event with a sort key that places it before or after a linearization point."""
         free = [(-1, 0, 0)] * self.clients
-        for at, (use, name) in enumerate(zip(self.uses, self._names, strict=True)):
-            begins = max((at - use.early, -1, at), free[use.slot])
+        for at, (op, process) in enumerate(zip(self.uses, self._processes, strict=True)):
+            begins = max((at - op.early, -1, at), free[op.slot])
             event = Event(
-                process=name, kind=Kind.INVOKE, action=use.call.action, key=use.call.key, value=use.call.argument
+                process=process, kind=Kind.INVOKE, action=op.call.action, key=op.call.key, value=op.call.argument
             )
             yield begins, event
-            later = (other for other in range(at + 1, len(self.uses)) if self.uses[other].slot == use.slot)
-            ends = free[use.slot] = (min(at + use.late, next(later, len(self.uses)) - 1), 1, at)
-            result = lie if at == liar else self.results[at]
-            if use.ending is Kind.OK and isinstance(result, Missing):
-                yield ends, replace(event, kind=Kind.FAIL, value=MISSING)  # the object refuses what is impossible
-            elif use.ending is not None:
-                value = result if use.ending is Kind.OK else MISSING
-                yield ends, replace(event, kind=use.ending, value=value)
+            later = (other for other in range(at + 1, len(self.uses)) if self.uses[other].slot == op.slot)
+            ends = free[op.slot] = (min(at + op.late, next(later, len(self.uses)) - 1), 1, at)
+            result = mutated_result if at == mutated_index else self.results[at]
+            if op.ending is Kind.OK and isinstance(result, Missing):
+                yield ends, replace(event, kind=Kind.FAIL, value=MISSING)  # the model does not allow the call here
+            elif op.ending is not None:
+                value = result if op.ending is Kind.OK else MISSING
+                yield ends, replace(event, kind=op.ending, value=value)

@@ -1,6 +1,6 @@
-"""What the fixtures of the pytest plugin give to a test: a world, a checker, a recorder, and threads.
+"""The objects behind the pytest fixtures `simulate`, `check_history`, `record` and `stress`.
 
-Their classes are the types to annotate the arguments of a test with:
+Use these classes to annotate the arguments of a test:
 
     from upheld.testing.fixtures import CheckHistory, Simulate
 
@@ -34,17 +34,19 @@ from ..histories.recorder import Recorder, record
 from ..reports.story import told
 from ..specs.model import Model, model_name
 from ..specs.objects import MODELS
-from .campaign import beside, registry_of, text_of
+from .campaign import registry_of, render_text, resolve_system
 
-__tracebackhide__ = True  # pytest shows the line of the test, and none of these
+__all__ = ["CheckHistory", "RecordHistory", "Simulate", "Stress"]
+
+__tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
 
 
 class Simulate:
-    """Runs a system once, under faults that a seed decides, and hands over all that happened.
+    """The `simulate` fixture, which runs a system once in the deterministic simulator.
 
     Args:
-        file: of the test; systems are looked for beside it.
-        seed: where a call names none.
+        file: The test file. System files are resolved relative to its directory.
+        seed: The default seed.
     """
 
     def __init__(self, file: Path, seed: int) -> None:
@@ -64,21 +66,24 @@ class Simulate:
         seed: int | None = None,
         plan: Plan | Path | str | None = None,
     ) -> Run:
-        """The run, with its history and its trace in `evidence`; the same for the same arguments, everywhere.
+        """Run a system with injected faults. The same arguments give the same run on every machine.
 
         Args:
-            system: its name, its module or its file; by default the file of the test.
-            variant: which way to build it.
-            mutants: what to break in it.
-            workload: what clients do; by default the first that the variant has.
-            faults: a profile, or kinds of fault joined by commas.
-            nodes: how many; drawn by default.
-            settings: parameters of the system in place of its own and of drawn ones.
-            seed: of the plan; by default that of `--upheld-seed`.
-            plan: what happens, in place of all that is drawn from a seed: a plan, or the file of one.
+            system: The system's name, module or file. Default: the test file.
+            variant: The variant of the system to run.
+            mutants: The names of the mutants to apply.
+            workload: The client workload. Default: the variant's first workload.
+            faults: A fault profile, or comma-separated fault kinds.
+            nodes: The cluster size. Default: chosen by the seed.
+            settings: System parameters that override the default and randomly chosen values.
+            seed: The seed of the plan. Default: the value of `--upheld-seed`.
+            plan: A plan, or the path of one, to run instead of generating a plan from the seed.
+
+        Returns:
+            The run. Its `evidence` holds the history and the trace.
         """
         try:
-            name = beside(system, self._file)
+            name = resolve_system(system, self._file)
             registry = registry_of(name)
             found = registry.system(name)
             if plan is None:
@@ -98,8 +103,8 @@ class Simulate:
         self._last = run, registry.named_by_user(found.name)
         return run
 
-    def keep(self, store: Store) -> str:
-        """Keep the last run; answers the line that replays it, or "" where there was none."""
+    def save(self, store: Store) -> str:
+        """Save the last run and return the command that replays it, or "" if there was no run."""
         if self._last is None:
             return ""
         run, module = self._last
@@ -108,12 +113,15 @@ class Simulate:
         folder = store.keep(name, dataclasses.replace(run, plan=store.told(plan, name, module)), [])
         return shlex.join(["upheld", "replay", str(folder / "plan.json"), *filter(None, [module])])
 
+    keep = save
+    """Alias of `save`."""
+
 
 class CheckHistory:
-    """Fails the test unless a history is what it should be; nobody knowing is a failure, too.
+    """The `check_history` fixture, which fails the test if a history is refuted or undecided.
 
     Args:
-        folder: where a history is written that has no file yet, when it fails.
+        folder: The directory in which to save a failing history that has no file yet.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -127,25 +135,28 @@ class CheckHistory:
         consistency: str = LINEARIZABLE,
         by: Checker | None = None,
     ) -> None:
-        """Judge a history.
+        """Check a history, and fail the test unless every verdict is upheld.
 
         Args:
-            history: or the run that had it, the recorder that wrote it, or its file.
-            model: of the object that it is about, or the name of a shipped one; by default the one that its header
-                names, or else one that is guessed from its actions.
-            consistency: ids or families of consistency models, joined by commas.
-            by: another checker, in place of those of the consistency models.
+            history: A history, a simulated run, a recorder, or the path of a history file.
+            model: A model or the name of a built-in one. Default: the model in the history's header, or else one
+                inferred
+                from its actions.
+            consistency: Comma-separated ids or families of consistency models.
+            by: A checker to use instead of those of the consistency models.
         """
         try:
-            judged, path = _evidence(history)
-            verdicts = [by.check(judged)] if by else list(_verdicts(judged, model, consistency))
+            loaded, path = _load_history(history)
+            verdicts = [by.check(loaded)] if by else list(_verdicts(loaded, model, consistency))
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
         failed = [verdict for verdict in verdicts if not isinstance(verdict, Upheld)]
         if failed:
-            path = path or self._write(judged)
-            again = [] if by else _again(path, model, consistency)
-            pytest.fail("\n".join([text_of(told(str(path), describe(verdict)) for verdict in failed), *again]))
+            path = path or self._write(loaded)
+            command_lines = [] if by else _recheck_lines(path, model, consistency)
+            pytest.fail(
+                "\n".join([render_text(told(str(path), describe(verdict)) for verdict in failed), *command_lines])
+            )
 
     def _write(self, history: History) -> Path:
         path = self._folder / "refuted.jsonl"
@@ -153,8 +164,8 @@ class CheckHistory:
         return path
 
 
-def _evidence(history: History | Run | Recorder | Path | str) -> tuple[History, Path | None]:
-    """The history, and its file, where it is that of a file."""
+def _load_history(history: History | Run | Recorder | Path | str) -> tuple[History, Path | None]:
+    """Return the history and its file, if it has one."""
     match history:
         case History():
             return history, None
@@ -166,45 +177,57 @@ def _evidence(history: History | Run | Recorder | Path | str) -> tuple[History, 
 
 
 def _verdicts(history: History, model: Model[Any] | str | None, consistency: str) -> Sequence[Verdict]:
-    asked = None if consistency == LINEARIZABLE else consistency
-    return assess(history, model=model, consistency=asked).verdicts
+    requested = None if consistency == LINEARIZABLE else consistency
+    return assess(history, model=model, consistency=requested).verdicts
 
 
-def _again(path: Path, model: Model[Any] | str | None, consistency: str) -> list[str]:
-    """The line that judges a history again, where a command line can name the model."""
+def _recheck_lines(path: Path, model: Model[Any] | str | None, consistency: str) -> list[str]:
+    """Return the lines that show how to repeat the check, or none if the model is not built in."""
     name = model if isinstance(model, str) or model is None else model_name(model)
     if not isinstance(model, str) and model is not None and type(model) is not MODELS.get(name or ""):
         return []
-    named = ["--model", name] if name else []
-    asked = [] if consistency == LINEARIZABLE else ["--consistency", consistency]
-    return ["judge it again:", "    " + shlex.join(["upheld", "check", str(path), *named, *asked])]
+    model_option = ["--model", name] if name else []
+    consistency_option = [] if consistency == LINEARIZABLE else ["--consistency", consistency]
+    return ["check it again:", "    " + shlex.join(["upheld", "check", str(path), *model_option, *consistency_option])]
 
 
 class RecordHistory:
-    """Begins recordings in a folder of the test, and ends them when the test does."""
+    """The `record` fixture, which creates recorders and closes them when the test ends.
+
+    Args:
+        folder: The directory for the history files.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._begun: list[Recorder] = []
+        self._recorders: list[Recorder] = []
 
     def __call__(self, name: str = "history.jsonl", **options: Any) -> Recorder:
-        """Begin one; the options are those of `upheld.record`."""
-        self._begun.append(record(self._folder / name, **options))
-        return self._begun[-1]
+        """Start recording a history.
+
+        Args:
+            name: The name of the history file.
+            **options: Passed to `upheld.record`.
+
+        Returns:
+            The recorder, which is also a context manager.
+        """
+        self._recorders.append(record(self._folder / name, **options))
+        return self._recorders[-1]
 
     def close(self) -> None:
-        """End all of them."""
-        for recorder in self._begun:
+        """Close all recorders."""
+        for recorder in self._recorders:
             recorder.close()
 
 
 class Stress:
-    """Fails the test when threads that use one Python object together see what its model forbids.
+    """The `stress` fixture, which tests a Python object for thread safety.
 
     Args:
-        store: where a failure is kept.
-        seed: of the luck of all runs.
-        runs: how many, whatever a call asks for; None leaves it to the call.
+        store: The directory in which to save a failure.
+        seed: The random seed of the runs.
+        runs: If not None, overrides the number of runs of every call.
     """
 
     def __init__(self, store: Path, seed: int, runs: int | None) -> None:
@@ -213,14 +236,21 @@ class Stress:
     def __call__(
         self, factory: Callable[[], Any] | str, model: Model[Any] | str, *, runs: int = 1000, **options: Any
     ) -> None:
-        """Put the object to the test; `factory` makes it. The options are those of `upheld.harness.threads.stress`."""
+        """Call an object from several threads, and fail the test unless the results are upheld for the model.
+
+        Args:
+            factory: A callable that creates the object, or an importable reference to one.
+            model: A model or the name of a built-in one.
+            runs: The number of runs.
+            **options: Passed to `upheld.harness.threads.stress`.
+        """
         try:
-            found = stress(
+            result = stress(
                 factory, model, **{"runs": self._runs or runs, "seed": self._seed, "store": self._store, **options}
             )
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
-        if not isinstance(found.verdict, Upheld):
+        if not isinstance(result.verdict, Upheld):
             subject = factory if isinstance(factory, str) else getattr(factory, "__qualname__", repr(factory))
-            again = ["replay it:", f"    {found.replay}"] if found.replay else []
-            pytest.fail("\n".join([text_of([told(subject, describe(found.verdict))]), *again]))
+            command_lines = ["replay it:", f"    {result.replay}"] if result.replay else []
+            pytest.fail("\n".join([render_text([told(subject, describe(result.verdict))]), *command_lines]))

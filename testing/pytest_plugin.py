@@ -1,4 +1,4 @@
-"""upheld inside of pytest: a marker by which one test is one campaign, and fixtures that simulate, record and judge.
+"""The pytest plugin: a marker that runs a campaign as a test, and fixtures that simulate, record and check histories.
 
     @pytest.mark.upheld(system="cell.py", claims="cell.linearizable")
     def test_the_cell_survives_its_crashes() -> None: ...
@@ -11,7 +11,7 @@
     def test_threads_may_share_it(stress) -> None:
         stress(MyQueue, "queue")
 
-This module is imported by every pytest run of everybody who has upheld installed, so all else is imported when it is used.
+Every pytest run loads this module if upheld is installed, so it imports the rest of upheld lazily.
 """
 
 from __future__ import annotations
@@ -29,39 +29,48 @@ import pytest
 
 if TYPE_CHECKING:
     from ..claims.results import ClaimResult
-    from .campaign import Asked
+    from .campaign import MarkerArguments
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
 
+__all__ = [
+    "check_history",
+    "pytest_addoption",
+    "pytest_configure",
+    "pytest_runtest_call",
+    "pytest_runtest_makereport",
+    "simulate",
+    "stress",
+]
 SIMULATED: Final = pytest.StashKey["Simulate"]()
-"""The world that the fixture `simulate` made for a test."""
+"""Stash key of the test's `simulate` fixture."""
 
 FOLDER: Final = pytest.StashKey[Path]()
-"""Where the runs of a test are kept."""
+"""Stash key of the directory in which the test's runs are saved."""
 
 MARKER: Final = (
-    "upheld(system, claims, variant, mutant, expect, runs, jobs, fences, undecided): put claims about a system to the test, by "
-    "runs under faults, before the body of the test; see upheld.testing.campaign.Asked"
+    "upheld(system, claims, variant, mutant, expect, runs, jobs, fences, undecided): check claims in the simulator "
+    "before running the test body; see upheld.testing.campaign.MarkerArguments"
 )
 
 OPTIONS: Final = {
-    "runs": ("N", "Judged runs per claim, whatever tests ask for."),
-    "seed": ("N", "The first seed of every campaign; by default that of Hypothesis, where one is given, or 0."),
-    "store": ("DIR", "Where runs are kept; by default those of failed tests are in the cache of pytest."),
+    "runs": ("N", "Conclusive runs per claim; overrides the tests' own values."),
+    "seed": ("N", "First seed of every campaign. Default: the Hypothesis seed if given, else 0."),
+    "store": ("DIR", "Directory for saved runs. Default: the pytest cache, for failed tests only."),
 }
-"""On the command line `--upheld-runs` and so on; in the configuration of pytest `upheld_runs`."""
+"""The metavar and help of each option. `runs` is `--upheld-runs` on the command line and `upheld_runs` in the ini file."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """What one may ask of all tests that simulate."""
-    group = parser.getgroup("upheld", "claims about distributed systems")
-    for name, (value, told) in OPTIONS.items():
-        group.addoption(f"--upheld-{name}", type=int if value == "N" else str, metavar=value, help=told)
-        parser.addini(f"upheld_{name}", told)
+    """Register the command-line and ini options."""
+    group = parser.getgroup("upheld", "distributed systems testing")
+    for name, (metavar, description) in OPTIONS.items():
+        group.addoption(f"--upheld-{name}", type=int if metavar == "N" else str, metavar=metavar, help=description)
+        parser.addini(f"upheld_{name}", description)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
-    """Tell pytest of the marker, and Hypothesis of the seed: it has one of its own, unless both are given."""
+    """Register the marker, and pass `--upheld-seed` on to Hypothesis unless it was given its own seed."""
     config.addinivalue_line("markers", MARKER)
     seed = config.getoption("--upheld-seed")
     if seed is not None and getattr(config.option, "hypothesis_seed", "") is None:
@@ -73,111 +82,120 @@ def _runs(config: pytest.Config) -> int | None:
 
 
 def _seed(config: pytest.Config) -> int:
-    """That of upheld, or else that of Hypothesis, which may be any word."""
+    """Return upheld's seed, or else one derived from the Hypothesis seed, which may be any string."""
     seed = _number(config, "seed")
     if seed is not None:
         return seed
-    theirs = str(getattr(config.option, "hypothesis_seed", None) or 0)
-    return int(theirs) if theirs.isdigit() else int.from_bytes(blake2b(theirs.encode(), digest_size=4).digest())
+    hypothesis_seed = str(getattr(config.option, "hypothesis_seed", None) or 0)
+    return (
+        int(hypothesis_seed)
+        if hypothesis_seed.isdigit()
+        else int.from_bytes(blake2b(hypothesis_seed.encode(), digest_size=4).digest())
+    )
 
 
 def _number(config: pytest.Config, name: str) -> int | None:
-    """An option, or what the configuration says instead."""
+    """Return an integer option from the command line, or else from the ini file."""
     given = config.getoption(f"--upheld-{name}")
-    said = config.getini(f"upheld_{name}")
-    if given is not None or not said:
+    configured = config.getini(f"upheld_{name}")
+    if given is not None or not configured:
         return None if given is None else int(given)
-    if not str(said).isdigit():
-        raise pytest.UsageError(f"upheld_{name} is a number, and {said!r} is none")
-    return int(said)
+    if not str(configured).isdigit():
+        raise pytest.UsageError(f"upheld_{name} must be a whole number, got {configured!r}")
+    return int(configured)
 
 
 def _store(config: pytest.Config) -> str | None:
-    """Where somebody wants runs to be kept."""
-    said = config.getini("upheld_store")
-    there = str(config.rootpath / said) if said else None
-    return config.getoption("--upheld-store") or os.environ.get("UPHELD_STORE") or there
+    """Return the store directory that the user configured, if any."""
+    configured = config.getini("upheld_store")
+    path = str(config.rootpath / configured) if configured else None
+    return config.getoption("--upheld-store") or os.environ.get("UPHELD_STORE") or path
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
-    """Hold the campaign that a test is marked with; its body runs when all claims are upheld."""
+    """Run the campaign of a marked test. The test body runs only if the verdicts are as expected."""
     marks = list(item.iter_markers("upheld"))
     if marks:
-        _hold(item, marks)
+        _run_marked_test(item, marks)
 
 
-def _hold(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
+def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
     from ..histories.errors import UpheldError
-    from .campaign import again, asked, first_seed, hold, story
+    from .campaign import find_unexpected_results, first_seed, format_failure, parse_markers, rerun_command
 
     seed, runs = _seed(item.config), _runs(item.config)
     try:
-        wanted = asked(marks, item.path, runs)
-        rows = _once_more(item, wanted) or hold(wanted, seed=seed, store=_folder(item))
+        arguments = parse_markers(marks, item.path, runs)
+        rows = _retry_last_failure(item, arguments) or find_unexpected_results(
+            arguments, seed=seed, store=_folder(item)
+        )
     except UpheldError as error:
         raise pytest.fail.Exception(f"upheld: {error}", pytrace=False) from None
-    _remember(item, next((row.seed for row in rows if row.verdict == "refuted"), None))
+    _cache_seed(item, next((row.seed for row in rows if row.verdict == "refuted"), None))
     if not rows:
-        _forget(item)
+        _delete_runs(item)
         return
-    if wanted.undecided == "skip" and all(row.verdict == "undecided" for row in rows):
+    if arguments.undecided == "skip" and all(row.verdict == "undecided" for row in rows):
         pytest.skip("; ".join(f"{row.id}: {row.reason}" for row in rows))
-    pytest.fail(story(rows, again(_address(item), seed=first_seed(rows, seed), runs=runs)), pytrace=False)
+    command = rerun_command(_absolute_node_id(item), seed=first_seed(rows, seed), runs=runs)
+    pytest.fail(format_failure(rows, command), pytrace=False)
 
 
-def _once_more(item: pytest.Item, wanted: Asked) -> list[ClaimResult]:
-    """The failure that the test had the last time, if it still has: nobody wants to wait for it again."""
+def _retry_last_failure(item: pytest.Item, arguments: MarkerArguments) -> list[ClaimResult]:
+    """Rerun the seed with which the test last failed, and return the claims that it still refutes."""
     from msgspec.structs import replace
 
-    from .campaign import hold
+    from .campaign import find_unexpected_results
 
     cache = getattr(item.config, "cache", None)
-    seed = None if cache is None else cache.get(_memory(item), None)
-    if seed is None or wanted.expect != "upheld":
+    seed = None if cache is None else cache.get(_cache_key(item), None)
+    if seed is None or arguments.expect != "upheld":
         return []
-    rows = hold(replace(wanted, runs=1), seed=seed, store=_folder(item))
+    rows = find_unexpected_results(replace(arguments, runs=1), seed=seed, store=_folder(item))
     return [row for row in rows if row.verdict == "refuted"]
 
 
-def _remember(item: pytest.Item, seed: int | None) -> None:
-    """Keep the seed of a failure for the next time."""
+def _cache_seed(item: pytest.Item, seed: int | None) -> None:
+    """Cache the failing seed for the next pytest run, or clear it if `seed` is None."""
     cache = getattr(item.config, "cache", None)
-    if cache is not None and cache.get(_memory(item), None) != seed:
-        cache.set(_memory(item), seed)
+    if cache is not None and cache.get(_cache_key(item), None) != seed:
+        cache.set(_cache_key(item), seed)
 
 
-def _memory(item: pytest.Item) -> str:
+def _cache_key(item: pytest.Item) -> str:
     return f"upheld/seeds/{blake2b(item.nodeid.encode(), digest_size=8).hexdigest()}"
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, Any]:
-    """Keep the last run of a test that simulated and failed, and say how to replay it."""
+    """Save the last simulated run of a failed test, and add its replay command to the report."""
     report = yield
     simulate = item.stash.get(SIMULATED, None)
     if simulate is not None and call.when == "call" and report.failed:
         from ..harness.campaigns.store import Store
-        from .campaign import again
+        from .campaign import rerun_command
 
-        replay = simulate.keep(Store(_folder(item)))
+        replay = simulate.save(Store(_folder(item)))
         seed = _seed(item.config)
-        report.sections.append(("upheld", "\n".join(filter(None, [replay, again(_address(item), seed=seed)]))))
+        report.sections.append(
+            ("upheld", "\n".join(filter(None, [replay, rerun_command(_absolute_node_id(item), seed=seed)])))
+        )
     return report
 
 
 @pytest.fixture
 def simulate(request: pytest.FixtureRequest) -> Simulate:
-    """`simulate("raft-kv", faults="partition")`: one run of a system under faults; see `upheld.testing.fixtures.Simulate`."""
+    """Run a system once under faults: `simulate("raft-kv", faults="partition")`. See `upheld.testing.fixtures.Simulate`."""
     from .fixtures import Simulate
 
-    made = request.node.stash[SIMULATED] = Simulate(request.path, _seed(request.config))
-    return made
+    fixture = request.node.stash[SIMULATED] = Simulate(request.path, _seed(request.config))
+    return fixture
 
 
 @pytest.fixture
 def check_history(tmp_path: Path) -> CheckHistory:
-    """`check_history(history, "register")`: fails unless it is linearizable; see `upheld.testing.fixtures.CheckHistory`."""
+    """Assert linearizability: `check_history(history, "register")`. See `upheld.testing.fixtures.CheckHistory`."""
     from .fixtures import CheckHistory
 
     return CheckHistory(tmp_path)
@@ -185,40 +203,40 @@ def check_history(tmp_path: Path) -> CheckHistory:
 
 @pytest.fixture(name="record")
 def _record(tmp_path: Path) -> Iterator[RecordHistory]:
-    """`with record() as recorder:`: a history written while it happens; see `upheld.testing.fixtures.RecordHistory`."""
+    """Record a history: `with record() as recorder:`. See `upheld.testing.fixtures.RecordHistory`."""
     from .fixtures import RecordHistory
 
-    begin = RecordHistory(tmp_path)
-    yield begin
-    begin.close()
+    fixture = RecordHistory(tmp_path)
+    yield fixture
+    fixture.close()
 
 
 @pytest.fixture
 def stress(request: pytest.FixtureRequest) -> Stress:
-    """`stress(Queue, "queue")`: fails when threads see what the model forbids; see `upheld.testing.fixtures.Stress`."""
+    """Test an object for thread safety: `stress(Queue, "queue")`. See `upheld.testing.fixtures.Stress`."""
     from .fixtures import Stress
 
     return Stress(_folder(request.node), _seed(request.config), _runs(request.config))
 
 
-def _address(item: pytest.Item) -> str:
-    """What names a test from any folder."""
+def _absolute_node_id(item: pytest.Item) -> str:
+    """Return the test's node id with an absolute path, so that it works from any directory."""
     return f"{item.path}::{item.nodeid.partition('::')[2]}"
 
 
 def _folder(item: pytest.Item) -> Path:
-    """Where the runs of a test are kept: where somebody said, or in a folder of its own in the cache of pytest."""
+    """Return the directory for the test's runs: the configured store, or a per-test directory in the pytest cache."""
     if FOLDER not in item.stash:
-        named, cache = _store(item.config), getattr(item.config, "cache", None)
+        configured, cache = _store(item.config), getattr(item.config, "cache", None)
         root = Path(tempfile.gettempdir()) if cache is None else cache.mkdir("upheld")
         name = re.sub(r"\W+", "-", item.name)
-        own = root / f"{name}-{blake2b(item.nodeid.encode(), digest_size=4).hexdigest()}"
-        item.stash[FOLDER] = Path(named) if named else own
-        _forget(item)
+        default = root / f"{name}-{blake2b(item.nodeid.encode(), digest_size=4).hexdigest()}"
+        item.stash[FOLDER] = Path(configured) if configured else default
+        _delete_runs(item)
     return item.stash[FOLDER]
 
 
-def _forget(item: pytest.Item) -> None:
-    """Remove what was kept of a test, unless somebody asked for a store."""
+def _delete_runs(item: pytest.Item) -> None:
+    """Delete the test's saved runs, unless the user configured a store."""
     if not _store(item.config):
         shutil.rmtree(item.stash[FOLDER], ignore_errors=True)

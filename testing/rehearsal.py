@@ -1,6 +1,6 @@
-"""A stage for nodes under test: a few of them, their messages, timers and disks, and a schedule that decides what comes next.
+"""A minimal cluster for testing nodes, in which the caller chooses each message delivery, timer and crash.
 
-It is no simulator: there is no time but a count of steps, and any message or timer may come next.
+Unlike the simulator, it measures time only in steps, and any pending message or timer may come next.
 """
 
 from __future__ import annotations
@@ -13,27 +13,38 @@ from typing import Any, Final, NamedTuple
 from ..harness.randomness import SeededRng, stream
 from ..impl.node import MS, Context, Effect, Key, Message, Node, NodeId, RecordingOutbox
 
+__all__ = [
+    "CLIENT",
+    "Choice",
+    "CutOutbox",
+    "Rehearsal",
+    "ScriptedCluster",
+    "StageClock",
+    "Step",
+    "StepClock",
+    "TruncatingOutbox",
+]
 CLIENT: Final = "c0"
-"""Who sends the requests; what is sent to it is looked at and goes nowhere."""
+"""The sender of all requests. Messages to it are recorded but not delivered."""
 
 
-class StageClock:
-    """Ten milliseconds to a step, for all nodes alike."""
+class StepClock:
+    """A clock, shared by all nodes, that advances 10 ms per step."""
 
     def __init__(self) -> None:
         self.steps = 0
 
     def wall_ns(self) -> int:
-        """Time since the first step, as everything here begins at the epoch."""
+        """Return the time since the first step, which happens at the epoch."""
         return self.monotonic_ns()
 
     def monotonic_ns(self) -> int:
-        """Time since the first step."""
+        """Return the time since the first step."""
         return self.steps * 10 * MS
 
 
-class CutOutbox(RecordingOutbox):
-    """The outbox of a node that crashes in the middle of a handler: inert after so many effects."""
+class TruncatingOutbox(RecordingOutbox):
+    """An outbox that drops all effects after the first `effects_max`, as if the node had crashed inside a handler."""
 
     def __init__(self, effects_max: int) -> None:
         super().__init__()
@@ -51,7 +62,7 @@ class _Bounded(list[Effect]):
 
 
 class Choice(NamedTuple):
-    """What may come next: a name for reports, where it happens, and what is done to the node there."""
+    """A possible next step: its description, its node, and the function that performs it."""
 
     name: str
     node: NodeId
@@ -60,7 +71,7 @@ class Choice(NamedTuple):
 
 @dataclass
 class Step:
-    """What happened in one step."""
+    """A completed step and its effects. `sent_as` holds the `repr` of each effect's arguments at the end of the step."""
 
     name: str
     node: NodeId
@@ -68,12 +79,12 @@ class Step:
     sent_as: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        """Keep how every message looked when it was sent."""
+        """Snapshot the effects, so that a later mutation of a message can be detected."""
         self.sent_as = [repr(effect.arguments) for effect in self.effects]
 
 
-class Rehearsal:
-    """Nodes on the stage. The same schedule makes the same rehearsal, if the nodes are deterministic."""
+class ScriptedCluster:
+    """A cluster that runs one chosen step at a time. With deterministic nodes, the same choices give the same steps."""
 
     def __init__(
         self,
@@ -85,41 +96,49 @@ class Rehearsal:
     ) -> None:
         self._factory, self._settings = factory, settings
         self._names = tuple(f"n{number}" for number in range(1, nodes + 1))
-        self._clock = StageClock()
+        self._clock = StepClock()
         self._disks: dict[NodeId, dict[Key, Any]] = {name: {} for name in self._names}
         self._unsynced: dict[NodeId, list[Effect]] = {name: [] for name in self._names}
         self._timers: dict[tuple[NodeId, str], None] = {}
-        self._flying = [(CLIENT, name, request) for request in requests for name in self._names]
+        self._in_flight = [(CLIENT, name, request) for request in requests for name in self._names]
         self._nodes: dict[NodeId, Node] = {}
         self.steps: list[Step] = []
         for name in self._names:
             self._perform(Choice(f"{name} starts", name, partial(self._start, name)), RecordingOutbox())
 
-    def go_on(self, number: int, *, cut_after: int | None = None) -> None:
-        """One of the things that may come next happens; `cut_after` is the number of effects after which its node dies."""
+    def advance(self, number: int, *, cut_after: int | None = None) -> None:
+        """Perform one of the possible next steps.
+
+        Args:
+            number: The index of the step, modulo the number of possible steps.
+            cut_after: If given, the node crashes after this many effects.
+        """
         choices = self._choices()
-        out = RecordingOutbox() if cut_after is None else CutOutbox(cut_after)
+        out = RecordingOutbox() if cut_after is None else TruncatingOutbox(cut_after)
         self._clock.steps += 1
         self._perform(choices[number % len(choices)], out)
 
+    go_on = advance
+    """Alias of `advance`."""
+
     def _choices(self) -> list[Choice]:
         deliveries = [
-            Choice(f"{receiver} gets {message} from {sender}", receiver, partial(self._deliver, at))
-            for at, (sender, receiver, message) in enumerate(self._flying)
+            Choice(f"{receiver} receives {message} from {sender}", receiver, partial(self._deliver, at))
+            for at, (sender, receiver, message) in enumerate(self._in_flight)
         ]
         timers = [
-            Choice(f"timer {name} of {node} runs out", node, partial(self._ring, node, name))
+            Choice(f"timer {name} of {node} fires", node, partial(self._fire_timer, node, name))
             for node, name in self._timers
         ]
-        crashes = [Choice(f"{name} crashes and starts again", name, partial(self._start, name)) for name in self._names]
+        crashes = [Choice(f"{name} crashes and restarts", name, partial(self._start, name)) for name in self._names]
         return [*deliveries, *timers, *crashes]
 
     def _deliver(self, at: int, out: RecordingOutbox) -> None:
 
-        sender, receiver, message = self._flying.pop(at)
+        sender, receiver, message = self._in_flight.pop(at)
         self._nodes[receiver].on_message(sender, message, out)
 
-    def _ring(self, node: NodeId, name: str, out: RecordingOutbox) -> None:
+    def _fire_timer(self, node: NodeId, name: str, out: RecordingOutbox) -> None:
 
         del self._timers[node, name]
         self._nodes[node].on_timer(name, out)
@@ -128,8 +147,8 @@ class Rehearsal:
 
         self._unsynced[name].clear()
         self._timers = {timer: None for timer in self._timers if timer[0] != name}
-        luck = SeededRng(stream(len(self.steps), "rehearsal", name))
-        context = Context(name, self._names, self._clock, luck, stored=dict(self._disks[name]), settings=self._settings)
+        rng = SeededRng(stream(len(self.steps), "rehearsal", name))
+        context = Context(name, self._names, self._clock, rng, stored=dict(self._disks[name]), settings=self._settings)
         self._nodes[name] = self._factory(context)
         self._nodes[name].on_start(out)
 
@@ -137,12 +156,12 @@ class Rehearsal:
         choice.act(out)
         self.steps.append(Step(choice.name, choice.node, tuple(out.effects)))
         for effect in out.effects:
-            self._carry_out(choice.node, effect)
+            self._apply(choice.node, effect)
 
-    def _carry_out(self, node: NodeId, effect: Effect) -> None:
+    def _apply(self, node: NodeId, effect: Effect) -> None:
         match effect.name, effect.arguments:
             case "send", (to, message) if to in self._nodes:
-                self._flying.append((node, to, message))
+                self._in_flight.append((node, to, message))
             case "set_timer", (name, _):
                 self._timers[node, name] = None
             case "cancel_timer", (name,):
@@ -159,3 +178,9 @@ class Rehearsal:
             else:
                 self._disks[node].pop(effect.arguments[0], None)
         self._unsynced[node].clear()
+
+
+# Aliases for the names used by earlier releases.
+CutOutbox = TruncatingOutbox
+Rehearsal = ScriptedCluster
+StageClock = StepClock

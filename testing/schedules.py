@@ -1,8 +1,9 @@
-"""Hypothesis strategies for what happens to a system: plans of runs, and the faults in them.
+"""Hypothesis strategies for plans and fault schedules.
 
-@given(plans(SYSTEM))
-def test_no_node_raises(plan):
-assert not run_plan(plan, SYSTEM).findings
+Example:
+    @given(plans(SYSTEM))
+    def test_no_node_raises(plan):
+        assert not run_plan(plan, SYSTEM).findings
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ from ..harness.swarm import generate_plan
 from ..harness.system import System
 from ..impl.node import MS, SECOND
 
+__all__ = ["fault_schedules", "plans"]
 T = TypeVar("T")
 
 
@@ -28,18 +30,18 @@ T = TypeVar("T")
 def fault_schedules(
     draw: st.DrawFn, faults: str = "storm", *, nodes: int = 3, clients: int = 2, heal_ns: int = 2 * SECOND
 ) -> tuple[Fault, ...]:
-    """Faults of a plan with so many nodes, as campaigns draw them, in the order of their times.
+    """Generate the faults of a plan as campaigns do, sorted by time.
 
     Args:
-        draw: given by Hypothesis.
-        faults: a profile, or kinds of fault joined by commas.
-        nodes: how many there are; any number of them may be down, and a minority lost for ever.
-        clients: how many there are.
-        heal_ns: when all of them end.
+        draw: Supplied by Hypothesis.
+        faults: A fault profile, or comma-separated fault kinds.
+        nodes: The cluster size. Any number of nodes may be down at once, and a minority may be lost permanently.
+        clients: The number of clients.
+        heal_ns: The time at which all faults end.
     """
     kinds = kinds_of(faults)
     storm = Storm(
-        _Dice(draw),
+        _HypothesisRng(draw),
         kinds,
         Bounds(down_max=nodes, lost_max=(nodes - 1) // 2),
         names=tuple(f"n{number}" for number in range(1, nodes + 1)),
@@ -47,7 +49,7 @@ def fault_schedules(
         heal_ns=heal_ns,
         timeout_ns=500 * MS,
     )
-    drawn = [fault for kind in draw(_few(kinds)) for fault in FAULTS[kind].draw(storm)]
+    drawn = [fault for kind in draw(_kind_lists(kinds)) for fault in FAULTS[kind].draw(storm)]
     return tuple(sorted((fault for fault in drawn if draw(st.booleans())), key=lambda fault: fault.at_ns or 0))
 
 
@@ -62,16 +64,16 @@ def plans(
     nodes: int | None = None,
     seeds: int = 1_000,
 ) -> Plan:
-    """Small plans of runs of a system: of a plan as campaigns draw them, a few operations and faults.
+    """Generate small plans by taking a subset of the operations and faults of a campaign's plan.
 
     Args:
-        draw: given by Hypothesis.
-        system: whose budget says which faults there may be.
-        variant: of the system under test.
-        workload: what clients do; by default the first that the variant has.
-        faults: a profile, or kinds of fault joined by commas.
-        nodes: how many there are; drawn by default.
-        seeds: from how many seeds the plans come.
+        draw: Supplied by Hypothesis.
+        system: The system under test. Its fault budget limits the faults.
+        variant: The variant of the system.
+        workload: The client workload. Default: the variant's first workload.
+        faults: A fault profile, or comma-separated fault kinds.
+        nodes: The cluster size. Default: chosen by the seed.
+        seeds: The number of distinct seeds to draw plans from.
     """
     plan = generate_plan(
         system,
@@ -81,23 +83,23 @@ def plans(
         seed=draw(st.integers(0, seeds - 1)),
         nodes=nodes,
     )
-    return replace(plan, operations=draw(_some(plan.operations)), faults=draw(_some(plan.faults)))
+    return replace(plan, operations=draw(_subsequences(plan.operations)), faults=draw(_subsequences(plan.faults)))
 
 
-def _few(kinds: Sequence[str]) -> st.SearchStrategy[list[str]]:
+def _kind_lists(kinds: Sequence[str]) -> st.SearchStrategy[list[str]]:
     return st.lists(st.sampled_from(kinds), max_size=4) if kinds else st.just([])
 
 
-def _some(things: Sequence[T]) -> st.SearchStrategy[tuple[T, ...]]:
-    """A few of them in their order, at best none."""
-    if not things:
+def _subsequences(items: Sequence[T]) -> st.SearchStrategy[tuple[T, ...]]:
+    """Generate subsequences, which shrink toward the empty one."""
+    if not items:
         return st.just(())
-    places = st.lists(st.integers(0, len(things) - 1), max_size=len(things))
-    return places.map(lambda drawn: tuple(things[at] for at in sorted(set(drawn))))
+    indices = st.lists(st.integers(0, len(items) - 1), max_size=len(items))
+    return indices.map(lambda drawn: tuple(items[at] for at in sorted(set(drawn))))
 
 
-class _Dice(SeededRng):
-    """Dice that Hypothesis throws, so that what is drawn with them shrinks."""
+class _HypothesisRng(SeededRng):
+    """An RNG that draws from Hypothesis, so that its choices shrink."""
 
     def __init__(self, draw: st.DrawFn) -> None:
         self._draw = draw

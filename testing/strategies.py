@@ -1,14 +1,15 @@
-"""Hypothesis strategies for what upheld works with: histories of any object, and plans of runs under faults.
+"""Hypothesis strategies for histories of any model, and for plans with faults.
 
     from hypothesis import given
     from upheld import CasRegister, Upheld, check_linearizability
     from upheld.testing.strategies import linearizable_histories
 
     @given(linearizable_histories(CasRegister()))
-    def test_the_checker_believes_what_is_true(history):
+    def test_valid_histories_are_upheld(history):
         assert isinstance(check_linearizability(history, CasRegister()), Upheld)
 
-They shrink to what a person would have written: the smallest register that lies is a write and a read.
+Failures shrink to small, readable examples. For instance, an invalid register history shrinks to one write and one
+read.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from typing import Any, Final, TypeVar
 
 from hypothesis import strategies as st
 
+from ..aliases import renamed_parameters
 from ..checkers.linearizability.observed import observed
 from ..checkers.linearizability.prepare import prepare
 from ..histories.errors import UsageError
@@ -26,7 +28,7 @@ from ..histories.event import MISSING, Event, Kind, Operation
 from ..histories.history import History
 from ..histories.values import Map, Value, freeze
 from ..specs.model import Call, Model, model_name
-from .execution import Execution, Use
+from .execution import Execution, ScheduledOperation
 from .schedules import fault_schedules, plans
 
 __all__ = [
@@ -47,9 +49,14 @@ T = TypeVar("T")
 
 @st.composite
 def built(draw: st.DrawFn, kind: Callable[..., T], *fields: st.SearchStrategy[Any]) -> T:
-    """Calls and messages from strategies for their fields, in order.
+    """Generate objects, such as calls or messages, from a strategy for each positional argument.
 
-    (`hypothesis.strategies.builds` reads annotations, and the recursive ones of JSON values are beyond it.)
+    Use this instead of `hypothesis.strategies.builds`, which cannot resolve the recursive annotations of JSON values.
+
+    Args:
+        draw: Supplied by Hypothesis.
+        kind: The class or function to call.
+        *fields: One strategy per argument, in order.
     """
     return kind(*map(draw, fields))
 
@@ -57,19 +64,19 @@ def built(draw: st.DrawFn, kind: Callable[..., T], *fields: st.SearchStrategy[An
 # --- values and events
 
 TEXT: Final = st.text(st.characters(codec="utf-8"), max_size=8)
-ODD: Final = ("null", "true", "a b", "n-1", "x:", "a=b", "7", "#", '"', "[", "", "\u2028", "\x0b")
-NAMES: Final = TEXT | st.sampled_from(ODD)
-"""Strings, those among them that a reader may take for something else."""
+TRICKY_NAMES: Final = ("null", "true", "a b", "n-1", "x:", "a=b", "7", "#", '"', "[", "", "\u2028", "\x0b")
+NAMES: Final = TEXT | st.sampled_from(TRICKY_NAMES)
+"""Strings, including ones that a parser could mistake for other syntax."""
 
-FIELDS: Final = frozenset(
+RESERVED_FIELDS: Final = frozenset(
     {"index", "process", "type", "f", "key", "value", "time", "session", "node", "error", "upheld"}
 )
-"""What a line of a file says by itself, and no extra field can be called."""
+"""Reserved field names of a history file, which an extra field cannot use."""
 
 
 @cache
 def values() -> st.SearchStrategy[Value]:
-    """Everything that a history can hold: JSON, frozen."""
+    """Generate any value that a history can hold: immutable JSON."""
     scalars = st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False, allow_infinity=False) | NAMES
     return st.recursive(
         scalars, lambda inner: st.lists(inner, max_size=3) | st.dictionaries(NAMES, inner, max_size=3)
@@ -78,9 +85,9 @@ def values() -> st.SearchStrategy[Value]:
 
 @cache
 def events() -> st.SearchStrategy[Event]:
-    """Single events with whatever their fields can hold, for readers and writers; several need not fit together."""
+    """Generate arbitrary events, for testing readers and writers. A sequence of them need not be a well-formed history."""
     processes = st.integers(-3, 9) | NAMES
-    extras = st.dictionaries(NAMES.filter(lambda name: name not in FIELDS), values(), max_size=2).map(Map)
+    extras = st.dictionaries(NAMES.filter(lambda name: name not in RESERVED_FIELDS), values(), max_size=2).map(Map)
     return st.builds(
         Event,
         process=processes,
@@ -96,7 +103,7 @@ def events() -> st.SearchStrategy[Event]:
     )
 
 
-# --- what is asked of an object
+# # --- calls
 
 SMALL: Final = st.integers(1, 3)
 KEYS: Final = st.sampled_from("xy")
@@ -111,7 +118,7 @@ LOCK: Final = {"acquire": NOTHING, "release": NOTHING}
 
 QUEUE: Final = {"dequeue": NOTHING, "enqueue": SMALL, "peek": NOTHING}
 
-ASKED: Final[Mapping[str, Mapping[str, st.SearchStrategy[Any]]]] = {
+ARGUMENTS: Final[Mapping[str, Mapping[str, st.SearchStrategy[Any]]]] = {
     "register": {"read": NOTHING, "write": SMALL},
     "cas-register": {"read": NOTHING, "write": SMALL, "cas": PAIRS},
     "kv": {
@@ -141,24 +148,27 @@ ASKED: Final[Mapping[str, Mapping[str, st.SearchStrategy[Any]]]] = {
     "grow-only-map": {"list": NOTHING, "get": KEYS, "create": st.tuples(KEYS, SMALL)},
     "one-value": {"propose": SMALL},
 }
-"""The arguments of each action, by the name of the model; the simplest action first."""
+"""The argument strategy of each action, by model name. The simplest action comes first."""
 
 KEYED: Final = frozenset({"kv", "lossy-map", "lru-cache"})
 
 
 def calls(model: Model[Any]) -> st.SearchStrategy[Call]:
-    """What may be asked of a shipped model: few values and keys, so that operations meet.
+    """Generate calls for a built-in model, with few distinct keys and values so that operations conflict.
+
+    Args:
+        model: A built-in model.
 
     Raises:
-        UsageError: it is none of ours; whoever wrote it knows what may be asked.
+        UsageError: The model is not built in. Write a strategy of `upheld.Call` for it instead.
     """
     name = model_name(model)
     if name == "bank":
         return _transfers(sorted(map(str, model.initial())))
-    if name not in ASKED or model.actions != set(ASKED[name]):
-        raise UsageError(f"nobody knows what may be asked of {name}; name it: a strategy of `upheld.Call`")
+    if name not in ARGUMENTS or model.actions != set(ARGUMENTS[name]):
+        raise UsageError(f"no default calls for model {name}; pass a strategy of `upheld.Call` as `calls`")
     keys = KEYS if name in KEYED else NOTHING
-    return st.one_of([built(Call, st.just(action), keys, argument) for action, argument in ASKED[name].items()])
+    return st.one_of([built(Call, st.just(action), keys, argument) for action, argument in ARGUMENTS[name].items()])
 
 
 def _transfers(accounts: Sequence[str]) -> st.SearchStrategy[Call]:
@@ -170,70 +180,91 @@ def _transfers(accounts: Sequence[str]) -> st.SearchStrategy[Call]:
     return read | built(Call, st.just("transfer"), NOTHING, transfer)
 
 
-def operations(model: Model[Any], asked: st.SearchStrategy[Call] | None = None) -> st.SearchStrategy[Operation]:
-    """Single operations of histories of that object, with any outcome."""
-    return histories(model, asked).map(lambda history: history.operations).filter(bool).flatmap(st.sampled_from)
+@renamed_parameters(asked="calls")
+def operations(model: Model[Any], calls: st.SearchStrategy[Call] | None = None) -> st.SearchStrategy[Operation]:
+    """Generate single operations, with any outcome, from the histories of a model.
+
+    Args:
+        model: The sequential model.
+        calls: A strategy for the calls. Optional for built-in models.
+    """
+    return histories(model, calls).map(lambda history: history.operations).filter(bool).flatmap(st.sampled_from)
 
 
 # --- histories
 
 
+@renamed_parameters(asked="calls")
 def linearizable_histories(
     model: Model[Any],
-    asked: st.SearchStrategy[Call] | None = None,
+    calls: st.SearchStrategy[Call] | None = None,
     *,
     processes_max: int = 4,
     operations_max: int = 12,
 ) -> st.SearchStrategy[History]:
-    """Histories of concurrent clients of such an object, which answers as it should.
+    """Generate concurrent histories that are linearizable for a model.
 
-    Operations may fail, end without a known outcome, or stay open at the end. In each history some answer could have been
-    wrong, so that a checker can uphold it.
+    Operations may fail, be indeterminate or remain pending. No history is vacuous: each has a result that could have
+    been wrong, so a checker can uphold it.
 
     Args:
-        model: the object.
-        asked: what is asked of it; for a shipped model, `calls` by default.
-        processes_max: how many clients there may be at once.
-        operations_max: how many operations there are at most.
+        model: The sequential model.
+        calls: A strategy for the calls. Optional for built-in models.
+        processes_max: The maximum number of concurrent clients.
+        operations_max: The maximum number of operations.
     """
-    made = built(Execution.history, _executions(model, asked, processes_max, operations_max))
-    return made.filter(lambda history: any(observed(prepare(history, model))))
+    candidates = built(Execution.history, _executions(model, calls, processes_max, operations_max))
+    return candidates.filter(lambda history: any(observed(prepare(history, model))))
 
 
+@renamed_parameters(asked="calls")
 def mutated_histories(
     model: Model[Any],
-    asked: st.SearchStrategy[Call] | None = None,
+    calls: st.SearchStrategy[Call] | None = None,
     *,
     processes_max: int = 4,
     operations_max: int = 12,
 ) -> st.SearchStrategy[History]:
-    """Likewise, but one answer was exchanged for another one that the object might give at another time.
+    """Generate histories in which one result is replaced by a result that the call would have had at another time.
 
-    Most of them are not linearizable any more. In some the lie is true after all, since another order explains it: a checker
-    decides.
+    Most of these are not linearizable. Some still are, because a different order explains the new result.
+
+    Args:
+        model: The sequential model.
+        calls: A strategy for the calls. Optional for built-in models.
+        processes_max: The maximum number of concurrent clients.
+        operations_max: The maximum number of operations.
     """
-    executions = _executions(model, asked, processes_max, operations_max).filter(Execution.lies)
+    executions = _executions(model, calls, processes_max, operations_max).filter(Execution.mutations)
     return built(Execution.mutated, executions, st.integers(0, 63))
 
 
+@renamed_parameters(asked="calls")
 def histories(
     model: Model[Any],
-    asked: st.SearchStrategy[Call] | None = None,
+    calls: st.SearchStrategy[Call] | None = None,
     *,
     processes_max: int = 4,
     operations_max: int = 12,
 ) -> st.SearchStrategy[History]:
-    """Both kinds: `linearizable_histories` and `mutated_histories`."""
-    honest = linearizable_histories(model, asked, processes_max=processes_max, operations_max=operations_max)
-    return honest | mutated_histories(model, asked, processes_max=processes_max, operations_max=operations_max)
+    """Generate a mix of `linearizable_histories` and `mutated_histories`.
+
+    Args:
+        model: The sequential model.
+        calls: A strategy for the calls. Optional for built-in models.
+        processes_max: The maximum number of concurrent clients.
+        operations_max: The maximum number of operations.
+    """
+    valid = linearizable_histories(model, calls, processes_max=processes_max, operations_max=operations_max)
+    return valid | mutated_histories(model, calls, processes_max=processes_max, operations_max=operations_max)
 
 
 def _executions(
-    model: Model[Any], asked: st.SearchStrategy[Call] | None, processes_max: int, operations_max: int
+    model: Model[Any], custom_calls: st.SearchStrategy[Call] | None, processes_max: int, operations_max: int
 ) -> st.SearchStrategy[Execution]:
-    uses = built(
-        Use,
-        calls(model) if asked is None else asked,
+    scheduled = built(
+        ScheduledOperation,
+        calls(model) if custom_calls is None else custom_calls,
         st.integers(0, processes_max - 1),
         st.integers(0, 3),
         st.integers(0, 3),
@@ -241,4 +272,4 @@ def _executions(
         st.booleans(),
         st.integers(0, 3),
     )
-    return st.lists(uses, max_size=operations_max).map(lambda drawn: Execution(model, drawn, processes_max))
+    return st.lists(scheduled, max_size=operations_max).map(lambda drawn: Execution(model, drawn, processes_max))

@@ -1,11 +1,12 @@
-"""Traces written by hand, for tables of traces and the verdicts that a checker must give on them.
+"""Helpers for table-driven tests of trace checkers.
 
-@pytest.mark.parametrize(("text", "expected"), cases(
-("one leader to each term", "n1 leads 1; n2 leads 2", "upheld"),
-("two leaders in one term", "n1 leads 1; n2 leads 1", "two-leaders"),
-))
-def test_a_term_has_at_most_one_leader(text: str, expected: str) -> None:
-assert outcome(ElectionSafety().check(trace(text))) == expected
+Example:
+    @pytest.mark.parametrize(("text", "expected"), cases(
+        ("one leader per term", "n1 leads 1; n2 leads 2", "upheld"),
+        ("two leaders in one term", "n1 leads 1; n2 leads 1", "two-leaders"),
+    ))
+    def test_a_term_has_at_most_one_leader(text: str, expected: str) -> None:
+        assert outcome(ElectionSafety().check(trace(text))) == expected
 """
 
 from __future__ import annotations
@@ -19,21 +20,22 @@ from ..histories.errors import UsageError
 from ..histories.trace import Note, Trace
 from ..histories.values import Value, freeze
 
+__all__ = ["MS", "cases", "explanation", "outcome", "story", "trace"]
 MS = 1_000_000
 
 
 def trace(text: str, *, nodes: Sequence[str] | None = None) -> Trace:
-    """The trace in this text: one note a line (or between semicolons), `n1 leads 3`.
+    """Parse a trace from notes such as `n1 leads 3`, separated by newlines or semicolons.
 
-    Facts are JSON without spaces, or bare words; `#` begins a comment. The k-th note happens after k milliseconds;
-    `@250` before a note sets the clock.
+    Facts are bare words or JSON without spaces, and `#` starts a comment. Each note advances the clock by one
+    millisecond; a prefix such as `@250` sets it.
 
     Args:
-        text: the notes.
-        nodes: of the cluster; by default those that the text speaks of.
+        text: The notes.
+        nodes: The nodes of the cluster. Default: those that have a note.
 
     Raises:
-        UsageError: a note has no kind, or the clock is no number.
+        UsageError: A note has no kind, or a time is not a whole number.
     """
     notes: list[Note] = []
     clock = 0
@@ -46,35 +48,39 @@ def trace(text: str, *, nodes: Sequence[str] | None = None) -> Trace:
 
 
 def outcome(verdict: Verdict) -> str:
-    """`upheld`, `undecided`, or the kind of the anomaly."""
+    """Return `upheld`, `undecided`, or the anomaly kind if the verdict is refuted."""
     return verdict.anomaly.kind if isinstance(verdict, Refuted) else word(verdict)
 
 
-def story(verdict: Verdict) -> str:
-    """The story of a refutation; any other verdict fails the test."""
-    assert isinstance(verdict, Refuted), f"there is no story in {verdict}"
+def explanation(verdict: Verdict) -> str:
+    """Return the explanation of a refutation. Any other verdict fails the test."""
+    assert isinstance(verdict, Refuted), f"expected a refutation, got {verdict}"
     return str(verdict.anomaly)
 
 
-def cases(*rows: tuple[str, str, str]) -> list[Any]:
-    """A table of (why, trace, expected outcome) as parameters for `text` and `expected`; the first column names them."""
-    import pytest  # noqa: PLC0415  # only test suites ask for it
+story = explanation
+"""Alias of `explanation`."""
 
-    return [pytest.param(text, expected, id=why) for why, text, expected in rows]
+
+def cases(*rows: tuple[str, str, str]) -> list[Any]:
+    """Convert rows of (test id, trace text, expected outcome) to pytest parameters for `text` and `expected`."""
+    import pytest  # noqa: PLC0415  # pytest is an optional dependency
+
+    return [pytest.param(text, expected, id=name) for name, text, expected in rows]
 
 
 def _clock(words: list[str], clock: int) -> int:
     if not words or not words[0].startswith("@"):
         return clock + bool(words)
-    told = words.pop(0)[1:]
-    if not told.isdigit():
-        raise UsageError(f"the clock in '@{told}' is no number of milliseconds")
-    return int(told)
+    digits = words.pop(0)[1:]
+    if not digits.isdigit():
+        raise UsageError(f"'@{digits}' is not a whole number of milliseconds")
+    return int(digits)
 
 
 def _note(clock: int, words: Sequence[str]) -> Note:
     if len(words) < 2:
-        raise UsageError(f"a note is a node, a kind and its facts; '{words[0]}' has no kind")
+        raise UsageError(f"note '{words[0]}' has no kind; write NODE KIND [FACT...]")
     return Note(clock * MS, words[0], words[1], tuple(map(_fact, words[2:])))
 
 

@@ -1,1 +1,1 @@
-"""Campaigns: many runs of one system, on one process or many, judged where they are made, and kept."""
+"""Campaigns: run one system with many seeds, in one or more processes, check each run and save the failures."""

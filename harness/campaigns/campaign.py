@@ -1,7 +1,7 @@
-"""A campaign: the runs of one group of claims, counted in the order of their seeds.
+"""Aggregation of the results of one run group.
 
-So the lowest failing seed of a claim, and everything else that is counted, does not depend on how many workers there were,
-nor on which of them was first.
+Results are counted in seed order. The lowest failing seed of a claim and all other statistics are therefore independent
+of the number of workers and of the order in which they finish.
 """
 
 from __future__ import annotations
@@ -20,28 +20,30 @@ from .variation import Variation
 
 ROUND_MIN: Final = 8
 ROUND_MAX: Final = 64
-"""How many seeds of a group a round has: at first, and at most. Each has as many as all before it."""
+"""Bounds on the number of seeds in a round. Within them, each round is as large as all earlier rounds together."""
 
 FIRES_WITHIN: Final = 2
-"""A kind of fault that has not fired in so many seeds for each run that is needed never will: the system has no use for it."""
+"""Stop waiting for a fault kind after this many seeds per required run; it evidently does not apply to the system."""
 
 SERIES_MAX: Final = 40
-"""Of how many runs a tally tells one by one."""
+"""Number of runs that a tally lists individually."""
 
 
 @dataclass
 class ClaimTally:
-    """What came of the runs of one claim.
+    """Statistics of the runs of one claim.
 
     Attributes:
-        runs: judged upheld, with the claim at risk and enough operations under faults; refuted ones, too.
-        undecided, vacuous: runs that prove nothing.
-        at_risk, operations: sums over `runs`.
-        failures: by kind of anomaly, the lowest seed.
-        refuted: by kind of anomaly, how many runs.
-        reasons: why runs were undecided or vacuous, with how often.
-        series: the first runs in their order: `upheld`, `refuted`, `undecided` or `vacuous`, and how many operations each had.
-        took_ns: of each of `runs` in which it was measured: how long what is promised took at most, after the heal.
+        runs: The number of conclusive runs: refuted, or upheld with the claim at risk and enough operations under
+            faults.
+        undecided, vacuous: The numbers of inconclusive runs.
+        at_risk, operations: Sums over the conclusive runs.
+        failures: The lowest failing seed for each anomaly kind.
+        refuted: The number of refuted runs for each anomaly kind.
+        reasons: The number of undecided or vacuous runs for each reason.
+        series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs, in
+            order.
+        took_ns: The longest time from the heal until the claim held, for each conclusive run that measured it.
     """
 
     runs: int = 0
@@ -55,47 +57,47 @@ class ClaimTally:
     series: list[tuple[str, int]] = field(default_factory=list)
     took_ns: list[int] = field(default_factory=list)
 
-    def add(self, seed: int, judged: Judged, result: RunResult) -> None:
-        """Count one run; a refutation counts whatever the run lacks."""
-        is_vacuous = judged.word == "upheld" and bool(result.lacking or not judged.at_risk)
+    def add(self, seed: int, summary: Judged, result: RunResult) -> None:
+        """Count one run. A refutation counts even if the run completed too few operations."""
+        is_vacuous = summary.word == "upheld" and bool(result.lacking or not summary.at_risk)
         if len(self.series) < SERIES_MAX:
-            self.series.append(("vacuous" if is_vacuous else judged.word, result.operations))
-        if judged.word == "undecided":
+            self.series.append(("vacuous" if is_vacuous else summary.word, result.operations))
+        if summary.word == "undecided":
             self.undecided += 1
-            self.reasons[judged.reason] += 1
+            self.reasons[summary.reason] += 1
         elif is_vacuous:
             self.vacuous += 1
             self.reasons[result.lacking or "the claim was never at risk"] += 1
         else:
             self.runs += 1
-            self.at_risk += judged.at_risk
+            self.at_risk += summary.at_risk
             self.operations += result.operations
-            self.took_ns += [] if judged.took_ns is None else [judged.took_ns]
-        if judged.word == "refuted":
-            self.failures.setdefault(judged.kind, seed)
-            self.refuted[judged.kind] += 1
+            self.took_ns += [] if summary.took_ns is None else [summary.took_ns]
+        if summary.word == "refuted":
+            self.failures.setdefault(summary.kind, seed)
+            self.refuted[summary.kind] += 1
 
 
 class Campaign:
-    """Takes the results of one group in the order of its seeds.
+    """The state of a campaign for one run group, which consumes results in seed order.
 
-    A claim is closed at its first failure, unless the campaign goes on to its end. It is over when its claims are closed or
-    have the runs they need (or will never have them), and every kind of fault has fired; whatever arrives later is left
-    aside, so that results do not depend on the engine.
+    A claim is closed at its first failure, unless the campaign runs all seeds. The campaign is over when each claim is
+    closed, has enough runs or cannot get enough, and every fault kind has fired. Later results are ignored, so that the
+    outcome does not depend on the executor.
 
     Attributes:
-        group: whose runs they are.
-        seeds: all that it may need.
-        needed: how many judged runs a claim needs, where there are seeds enough.
-        tallies: by claim.
-        minimal: by claim and kind of anomaly, the failures that were made minimal.
-        fired: by kind of fault.
-        findings: exceptions in handlers, with how often.
-        unproven: why runs prove nothing whatever the claim, with how many of them: lost ones, too.
-        guide: knows which states of the specification the runs came through.
-        taken: how many results were taken.
-        first_digest: of the first seed's run.
-        is_over: nothing more will be taken.
+        group: The run group.
+        seeds: All seeds that the campaign may use.
+        needed: The number of conclusive runs required per claim, if there are enough seeds.
+        tallies: The statistics of each claim.
+        minimal: The shrunk failures, by claim and anomaly kind.
+        fired: How often each fault kind fired.
+        findings: How often each exception was raised in a handler.
+        unproven: The number of runs that count for no claim, by reason. Includes lost runs.
+        search: The coverage-guided search, which tracks the specification states that the runs visited.
+        taken: The number of results consumed.
+        first_digest: The digest of the first seed's run.
+        is_over: Whether further results are ignored.
     """
 
     def __init__(
@@ -108,16 +110,16 @@ class Campaign:
         until: Literal["decided", "failed", "end"],
         first: int = ROUND_MIN,
     ) -> None:
-        """Begin with nothing.
+        """Create a campaign with no results.
 
         Args:
-            group: what is run.
-            claims: those of the group that are judged.
-            seeds: in their order.
-            needed: how many judged runs a claim needs.
-            until: when a claim is closed: when it has the runs that it needs, or has failed; only when it has failed; or
-                never before the last seed.
-            first: how many seeds the first round has: one, where many groups wait for their turn.
+            group: The run group.
+            claims: The claims of the group to check.
+            seeds: The seeds, in order.
+            needed: The number of conclusive runs required per claim.
+            until: When to stop checking a claim: once it has failed or has enough runs ("decided"), once it has failed
+                ("failed"), or after the last seed ("end").
+            first: The number of seeds in the first round. Use 1 if many groups are waiting.
         """
         self.group, self.seeds, self.needed = group, seeds, needed
         self.taken, self.first_digest, self.is_over = 0, "", not claims
@@ -129,65 +131,67 @@ class Campaign:
         self.guide = Guide()
         self._until = until
         self._kinds = () if until == "failed" else group.kinds
-        self._shown = {each.claim for each in group.properties if each.is_sometimes}
-        self._early: dict[int, Done] = {}
-        self._sent, self._first = 0, min(first, UNGUIDED) if group.is_guided else first
+        self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
+        self._buffered: dict[int, Done] = {}
+        self._submitted, self._first = 0, min(first, UNGUIDED) if group.is_guided else first
 
     @property
     def open_claims(self) -> tuple[str, ...]:
-        """The claims that are judged on: those that have no failure yet, or all."""
+        """The claims still being checked: those without a failure, or all if the campaign runs every seed."""
         return tuple(claim for claim, tally in self.tallies.items() if self._until == "end" or not tally.failures)
 
     @property
     def quiet_kinds(self) -> tuple[str, ...]:
-        """The kinds of fault that have to fire, and have not."""
+        """The fault kinds that are required to fire and have not fired yet."""
         return tuple(kind for kind in self._kinds if not self.fired[kind])
 
     @property
     def completed(self) -> int:
-        """How many runs completed the minimum of their workload while faults acted."""
+        """The number of runs that completed the workload's minimum while faults were active."""
         return self.taken - self.unproven.total()
 
     @property
     def planned(self) -> int:
-        """How many runs it takes when nothing is refuted and no run is vacuous."""
+        """The expected number of runs, assuming that none is refuted or vacuous."""
         if self.is_over:
             return self.taken
-        return max(self.needed, self._sent) if self._until == "decided" else len(self.seeds)
+        return max(self.needed, self._submitted) if self._until == "decided" else len(self.seeds)
 
     @property
     def failed(self) -> dict[str, ClaimTally]:
-        """The claims that a run has refuted, or shown, where that is what they are about."""
+        """The claims for which a run was refuted, including `sometimes` claims, which such a run demonstrates."""
         return {claim: tally for claim, tally in self.tallies.items() if tally.failures}
 
     @property
     def refuted(self) -> dict[str, ClaimTally]:
-        """The claims that a run has refuted."""
-        return {claim: tally for claim, tally in self.failed.items() if claim not in self._shown}
+        """The claims for which a run was refuted, excluding `sometimes` claims."""
+        return {claim: tally for claim, tally in self.failed.items() if claim not in self._sometimes}
 
     def next_round(self) -> Job:
-        """The next seeds, for the claims that are still open."""
-        size = min(ROUND_MAX, max(ROUND_MIN, self._sent)) if self._sent else self._first
-        seeds = self.seeds[self._sent : self._sent + size]
-        self._sent += len(seeds)
+        """Return a job that checks the open claims on the next round of seeds."""
+        size = min(ROUND_MAX, max(ROUND_MIN, self._submitted)) if self._submitted else self._first
+        seeds = self.seeds[self._submitted : self._submitted + size]
+        self._submitted += len(seeds)
         if self.group.is_guided and self.group.kinds:
             self.group = replace(self.group, varied=self._failed_variations() | self.guide.varied(seeds))
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
     def take(self, done: Done) -> Iterator[tuple[str, str]]:
-        """Take a result, and those that waited for it.
+        """Consume a result, along with buffered results of later seeds that are now next in order.
 
         Yields:
-            Claim and kind of the first failure of each claim; if it goes on to its end, of each kind.
+            The claim and anomaly kind of each claim's first failure, or of the first failure of each kind if the
+                campaign
+            runs all seeds.
         """
-        self._early[done.seed] = done
-        while not self.is_over and (due := self._early.pop(self.seeds[self.taken], None)) is not None:
+        self._buffered[done.seed] = done
+        while not self.is_over and (due := self._buffered.pop(self.seeds[self.taken], None)) is not None:
             self.taken += 1
             yield from self._count(due.seed, due.result or RunResult(lacking=due.lost), due.lost)
-            self.is_over = self.taken == len(self.seeds) or self._is_content()
+            self.is_over = self.taken == len(self.seeds) or self._is_complete()
 
     def _failed_variations(self) -> dict[int, Variation]:
-        """Those that may have to be run again."""
+        """Return the variations of the failing seeds, which are needed to reproduce the failures."""
         failed = {seed for tally in self.tallies.values() for seed in tally.failures.values()}
         return {seed: variation for seed, variation in self.group.varied.items() if seed in failed}
 
@@ -199,24 +203,24 @@ class Campaign:
         self.findings.update(result.findings)
         self.unproven.update([result.lacking] if result.lacking else [])
         for claim in self.open_claims:
-            judged = Judged("undecided", reason=lost) if lost else result.judged.get(claim)
-            if judged is None:
+            summary = Judged("undecided", reason=lost) if lost else result.judged.get(claim)
+            if summary is None:
                 continue
-            is_news = judged.word == "refuted" and judged.kind not in self.tallies[claim].failures
-            self.tallies[claim].add(seed, judged, result)
-            if is_news:
-                yield claim, judged.kind
+            is_new_failure = summary.word == "refuted" and summary.kind not in self.tallies[claim].failures
+            self.tallies[claim].add(seed, summary, result)
+            if is_new_failure:
+                yield claim, summary.kind
 
-    def _is_content(self) -> bool:
-        is_quiet = bool(self.open_claims and self.quiet_kinds) and self.taken < FIRES_WITHIN * self.needed
-        return not is_quiet and all(map(self._has_enough, self.open_claims))
+    def _is_complete(self) -> bool:
+        awaits_faults = bool(self.open_claims and self.quiet_kinds) and self.taken < FIRES_WITHIN * self.needed
+        return not awaits_faults and all(map(self._has_enough, self.open_claims))
 
     def _has_enough(self, claim: str) -> bool:
-        """Whether a claim has the runs that it needs, or will never have them.
+        """Return whether a claim has enough runs or cannot get enough.
 
-        That is so if it had as many seeds as it needs runs, and at this pace gets not even half of them in the end.
+        It cannot if, after `needed` seeds, its rate of conclusive runs projects to less than half of `needed`.
         """
-        if self._until != "decided" or claim in self._shown:
+        if self._until != "decided" or claim in self._sometimes:
             return False
         runs = self.tallies[claim].runs
         is_hopeless = self.taken >= self.needed and 2 * runs * len(self.seeds) < self.needed * self.taken

@@ -1,4 +1,4 @@
-"""The course of a run, as the guide is told of it: when it came to which states of the specification, and when its faults began."""
+"""Specification coverage of one run: the states it reached, when it reached them, and when its faults began."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..simulator.run import Run
 
 
 class StepTaken(msgspec.Struct, frozen=True):
-    """The first time in a run that a kind of step led to a kind of state."""
+    """The first time in a run that an action of the specification led to an abstract state."""
 
     step: str
     state: str
@@ -23,14 +23,14 @@ class StepTaken(msgspec.Struct, frozen=True):
 
 
 class Course(msgspec.Struct, frozen=True, kw_only=True):
-    """How a run went.
+    """The coverage of one run, as input for the coverage-guided search.
 
     Attributes:
-        seed, nodes, heal_ns: of its plan.
-        faults: those that began, as (when, fault).
-        states: all that it came through.
-        steps: how often it took each kind.
-        taken: the steps that nodes noted before the heal, so that a fault can follow them.
+        seed, nodes, heal_ns: Copied from the run's plan.
+        faults: The faults that began, as (start time, fault).
+        states: All states visited.
+        steps: How often each action was taken.
+        taken: The steps that nodes logged before the heal, after which a fault can still be injected.
     """
 
     seed: int
@@ -43,15 +43,17 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def course_of(run: Run, arrivals: Sequence[Arrival]) -> Course:
-    """The course of a run that came to these states; their places are those of notes in its trace."""
-    plan, places = run.plan, {each.place for each in arrivals}
-    noted: Counter[tuple[str, str]] = Counter()
+    """Return the coverage of a run. Each arrival refers to a note by its index in the run's trace."""
+    plan, indices = run.plan, {each.place for each in arrivals}
+    note_counts: Counter[tuple[str, str]] = Counter()
     moments: dict[int | None, Moment] = {}
-    for place, note in enumerate(run.evidence.trace):
-        noted[note.node, note.kind] += 1
-        noted["*", note.kind] += 1
-        if place in places and note.time < plan.phases.heal_ns and note.kind not in LIFECYCLE:
-            moments[place] = Moment(note.time, note.node, note.kind, noted[note.node, note.kind], noted["*", note.kind])
+    for index, note in enumerate(run.evidence.trace):
+        note_counts[note.node, note.kind] += 1
+        note_counts["*", note.kind] += 1
+        if index in indices and note.time < plan.phases.heal_ns and note.kind not in LIFECYCLE:
+            moments[index] = Moment(
+                note.time, note.node, note.kind, note_counts[note.node, note.kind], note_counts["*", note.kind]
+            )
     steps: Counter[str] = Counter()
     for each in arrivals:
         steps[each.step] += each.times

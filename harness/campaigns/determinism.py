@@ -1,9 +1,10 @@
-"""Whether a plan gives the same run every time: again and again in this process, and in a fresh one that is another's.
+"""Determinism check: run a plan repeatedly in this process and in a fresh one, and report the first difference.
 
-The repeats find what one run leaves behind for the next (in a module, in a class, or as garbage: once it is still there,
-and once it has been collected), and whatever depends on identity or on a clock. The fresh process has other string hashes,
-which finds iteration over sets of strings, and another user, home and time zone. What no fence intercepts is found so, and
-the first difference named.
+The repeats detect state that leaks between runs (through a module, a class or garbage, both before and after
+collection)
+and dependence on object identity or a clock. The fresh process has a different hash seed, user, home and time zone,
+which
+exposes iteration over sets of strings and dependence on the environment. This catches what the determinism guards miss.
 """
 
 from __future__ import annotations
@@ -28,58 +29,58 @@ from ..plan import Plan, parse_plan, write_plan
 from ..simulator.run import Run, run_plan
 from ..system import System
 
-Moments: TypeAlias = tuple[tuple[int, str], ...]
-"""What happened, in order, as (virtual nanoseconds, in words)."""
+Timeline: TypeAlias = tuple[tuple[int, str], ...]
+"""A sequence of (virtual time in nanoseconds, description)."""
 
 Trial: TypeAlias = tuple[Plan, str]
-"""A plan, and where its system is, as `load_system` takes it: a fresh process imports it from there."""
+"""A plan and a `load_system` reference to its system, which a fresh process can import."""
 
 HASH_SEEDS: Final = ("1", "2", "3")
 
-ANOTHER: Final[Mapping[str, str]] = {
+OTHER_ENVIRONMENT: Final[Mapping[str, str]] = {
     "HOME": "/home/another",
     "HOSTNAME": "another",
     "LOGNAME": "another",
     "TZ": "UTC-13",
     "USER": "another",
 }
-"""What is different for another user on another machine."""
+"""Environment variables that imitate a different user on a different machine."""
 
 
 class Account(msgspec.Struct, frozen=True):
-    """All of a run that must be the same in every run of its plan.
+    """The parts of a run that must be identical in every run of its plan.
 
     Attributes:
-        digest: of the run.
-        order: the bytes of `Run.order`.
-        trace: every note, message and timer.
-        history: every event.
+        digest: The run digest.
+        order: The bytes of `Run.order`.
+        trace: Every note, message and timer.
+        history: Every event.
     """
 
     digest: str
     order: bytes
-    trace: Moments
-    history: Moments
+    trace: Timeline
+    history: Timeline
 
 
-def check_digests(trials: Sequence[Trial]) -> tuple[str, ...]:
-    """Run each of these plans three times here, and once in a process that is fresh for all of them; answers their digests.
+def check_digests(cases: Sequence[Trial]) -> tuple[str, ...]:
+    """Run each plan three times in this process and once in a shared fresh process, and return the digests.
 
     Raises:
-        NondeterministicRun: the runs of a plan differ; as `check_determinism` tells it.
-        UsageError: there is no such system.
+        NondeterministicRun: The runs of a plan differ; see `check_determinism`.
+        UsageError: A system cannot be loaded.
     """
-    here = [_digests(plan, load_system(reference)) for plan, reference in trials]
-    fresh = msgspec.msgpack.decode(_from_fresh_process(trials, _other_hashes()[0], "digests"), type=list[str])
-    for (plan, reference), digests, digest in zip(trials, here, fresh, strict=True):
+    local = [_digests(plan, load_system(reference)) for plan, reference in cases]
+    fresh = msgspec.msgpack.decode(_from_fresh_process(cases, _other_hash_seeds()[0], "digests"), type=list[str])
+    for (plan, reference), digests, digest in zip(cases, local, fresh, strict=True):
         if {digest} != digests:
             check_determinism(plan, reference)
-            raise NondeterministicRun(_subject(plan), "some runs differ from others, and not every time")
+            raise NondeterministicRun(_subject(plan), "its runs differ intermittently")
     return tuple(fresh)
 
 
 def _digests(plan: Plan, system: System) -> set[str]:
-    """Of three runs in this process; of a deterministic system, one."""
+    """Return the distinct digests of three runs in this process."""
     with collector_paused():
         digests = {run_plan(plan, system).digest, run_plan(plan, system).digest}
         gc.collect()
@@ -87,36 +88,36 @@ def _digests(plan: Plan, system: System) -> set[str]:
 
 
 def check_determinism(plan: Plan, system_reference: str) -> Run:
-    """Run a plan four times; answers the first of the runs, with its full trace.
+    """Run a plan four times and return the first run, with its full trace.
 
     Args:
-        plan: what is run.
-        system_reference: where its system is, as `load_system` takes it; the fresh process imports it from there.
+        plan: The plan to run.
+        system_reference: A `load_system` reference to the system, which the fresh process imports.
 
     Raises:
-        NondeterministicRun: two runs differ; the text names the first difference, with both sides.
-        UsageError: there is no such system.
+        NondeterministicRun: Two runs differ. The message shows both sides of the first difference.
+        UsageError: The system cannot be loaded.
     """
     system = load_system(system_reference)
-    run, first, *repeats = _repeated(plan, system)
-    one, another, *_ = _other_hashes()
-    fresh = _in_fresh_process(plan, system_reference, one)
-    for again in repeats:
-        if first != again:
-            reason = "one run differs from the next in the same process"
-            if fresh == _in_fresh_process(plan, system_reference, another):
+    run, first, *repeats = _run_repeatedly(plan, system)
+    hash_seed, other_hash_seed, *_ = _other_hash_seeds()
+    fresh = _in_fresh_process(plan, system_reference, hash_seed)
+    for repeat in repeats:
+        if first != repeat:
+            reason = "consecutive runs in one process differ"
+            if fresh == _in_fresh_process(plan, system_reference, other_hash_seed):
                 reason += (
-                    ", and fresh processes agree: state in a module or a class outlives a run, "
-                    "or somebody loops over a set of objects"
+                    ", but fresh processes agree: module or class state outlives a run, "
+                    "or the code iterates over a set of objects"
                 )
             else:
-                reason += ", and so do fresh processes (datetime.now(), id(), or the hash of an object)"
-            raise NondeterministicRun(_subject(plan), f"{reason}. {difference(first, again)}")
+                reason += ", and so do fresh processes (check for datetime.now(), id() or object hashes)"
+            raise NondeterministicRun(_subject(plan), f"{reason}. {difference(first, repeat)}")
     if first != fresh:
         raise NondeterministicRun(
             _subject(plan),
-            "a fresh process with other string hashes, of another user, gives another run (a loop over a set of strings, "
-            f"hash(), the environment, or state that a module kept). {difference(first, fresh)}",
+            "the run differs in a fresh process with another hash seed and user (check for iteration over a set of "
+            f"strings, hash(), environment variables or module state). {difference(first, fresh)}",
         )
     return run
 
@@ -125,13 +126,13 @@ def _subject(plan: Plan) -> str:
     return f"{plan.system} ({plan.variant}), seed {plan.seed},"
 
 
-def _other_hashes() -> list[str]:
-    """Seeds of string hashes that this process does not have."""
+def _other_hash_seeds() -> list[str]:
+    """Return hash seeds that differ from this process's."""
     return [seed for seed in HASH_SEEDS if seed != os.environ.get("PYTHONHASHSEED")]
 
 
-def _repeated(plan: Plan, system: System) -> tuple[Run, Account, Account, Account]:
-    """The first run, its account, and those of two repeats: with the garbage of the first one about, and without."""
+def _run_repeatedly(plan: Plan, system: System) -> tuple[Run, Account, Account, Account]:
+    """Return the first run, its snapshot, and the snapshots of a repeat before and after garbage collection."""
     with collector_paused():
         run = run_plan(plan, system, trace="full")
         first, second = account_of(run), account_of(run_plan(plan, system, trace="full"))
@@ -140,107 +141,112 @@ def _repeated(plan: Plan, system: System) -> tuple[Run, Account, Account, Accoun
 
 
 def load_system(reference: str) -> System:
-    """The system at "module:ATTRIBUTE" or "file.py:ATTRIBUTE".
+    """Import the system at "module:ATTRIBUTE" or "file.py:ATTRIBUTE".
 
     Raises:
-        UsageError: there is none.
+        UsageError: The reference does not resolve to a system.
     """
     origin, _, attribute = reference.rpartition(":")
     try:
         found = getattr(import_origin(origin), attribute)
     except (ImportError, AttributeError, OSError, ValueError) as error:
-        raise UsageError(f"no system at {reference!r}: {error}. Write it as module:ATTRIBUTE") from error
+        raise UsageError(f"cannot load system {reference!r}: {error}; use module:ATTRIBUTE") from error
     if not isinstance(found, System):
-        raise UsageError(f"{reference!r} is a {type(found).__name__}, and no system")
+        raise UsageError(f"{reference!r} is a {type(found).__name__}, not a system")
     return found
 
 
 def account_of(run: Run) -> Account:
-    """What must be the same; of a run with a full trace."""
+    """Return the snapshot of a run that has a full trace."""
     return Account(
         digest=run.digest,
         order=run.order.tobytes(),
         trace=tuple((note.time, str(note)) for note in run.evidence.trace),
-        history=tuple((event.time or 0, _words(event)) for event in run.evidence.history),
+        history=tuple((event.time or 0, _format_event(event)) for event in run.evidence.history),
     )
 
 
-def _words(event: Event) -> str:
+def _format_event(event: Event) -> str:
     value = "" if isinstance(event.value, Missing) else f" {to_json(event.value)}"
     key = "" if event.key is None else f" {to_json(event.key)}"
     return f"process {event.process} {event.kind} {event.action}{key}{value}"
 
 
 def difference(first: Account, second: Account) -> str:
-    """Where two runs part, in a sentence: the earliest of trace and history, or else the place in the order of events."""
-    parted = [
+    """Describe the earliest difference in trace or history or, if both match, in the order of simulator events."""
+    differences = [
         found
-        for ours, theirs in ((first.trace, second.trace), (first.history, second.history))
-        if (found := _first_apart(ours, theirs)) is not None
+        for left, right in ((first.trace, second.trace), (first.history, second.history))
+        if (found := _first_difference(left, right)) is not None
     ]
-    if parted:
-        return min(parted)[1]
-    ours, theirs = _events(first.order), _events(second.order)
-    found = _first_apart(ours, theirs)
-    return found[1] if found is not None else "Only the canonical form of what they told differs"
+    if differences:
+        return min(differences)[1]
+    left, right = _events(first.order), _events(second.order)
+    found = _first_difference(left, right)
+    return found[1] if found is not None else "The runs differ only in the canonical encoding of their values"
 
 
-def _first_apart(ours: Moments, theirs: Moments) -> tuple[int, str] | None:
-    """The time and the description of the first pair that differs."""
-    for number, (mine, other) in enumerate(zip_longest(ours, theirs)):
-        if mine != other:
-            time = min(moment[0] for moment in (mine, other) if moment is not None)
-            return time, f"The first difference is number {number}: {_told(mine)} in one, {_told(other)} in the other"
+def _first_difference(first: Timeline, second: Timeline) -> tuple[int, str] | None:
+    """Return the time and description of the first differing entry, if any."""
+    for number, (left, right) in enumerate(zip_longest(first, second)):
+        if left != right:
+            time = min(entry[0] for entry in (left, right) if entry is not None)
+            return (
+                time,
+                f"The first difference is entry {number}: {_format_entry(left)} in one, {_format_entry(right)} in the other",
+            )
     return None
 
 
-def _told(moment: tuple[int, str] | None) -> str:
-    return "nothing more" if moment is None else f"'{moment[1]}' at {moment[0]} ns"
+def _format_entry(entry: tuple[int, str] | None) -> str:
+    return "nothing more" if entry is None else f"'{entry[1]}' at {entry[0]} ns"
 
 
-def _events(order: bytes) -> Moments:
+def _events(order: bytes) -> Timeline:
     flat = array("q", order)
     return tuple((time, f"event {sequence}") for time, sequence in zip(flat[::2], flat[1::2], strict=True))
 
 
-# --- the fresh process
+# # --- fresh process
 
 
 def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> Account:
-    told = _from_fresh_process([(plan, system_reference)], hash_seed, "account")
-    return msgspec.msgpack.decode(told, type=Account)
+    output = _from_fresh_process([(plan, system_reference)], hash_seed, "account")
+    return msgspec.msgpack.decode(output, type=Account)
 
 
-def _from_fresh_process(trials: Sequence[Trial], hash_seed: str, asked: Literal["digests", "account"]) -> bytes:
-    """What a process with other string hashes, of another user, tells of these plans: all digests, or the first account."""
-    ours = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
-    references = [reference for _, reference in trials]
-    done = subprocess.run(  # noqa: S603  # our own interpreter and module
-        [sys.executable, "-m", __name__, asked, *references],
-        input=msgspec.msgpack.encode([write_plan(plan) for plan, _ in trials]),
+def _from_fresh_process(cases: Sequence[Trial], hash_seed: str, request: Literal["digests", "account"]) -> bytes:
+    """Run plans in a process with another hash seed and user, and return all digests or the first snapshot, encoded."""
+    overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
+    references = [reference for _, reference in cases]
+    process = subprocess.run(  # noqa: S603  # our own interpreter and module
+        [sys.executable, "-m", __name__, request, *references],
+        input=msgspec.msgpack.encode([write_plan(plan) for plan, _ in cases]),
         capture_output=True,
-        env=os.environ | ANOTHER | ours,
+        env=os.environ | OTHER_ENVIRONMENT | overrides,
         check=False,
     )
-    if done.returncode:
-        complaint = done.stderr.decode(errors="replace").strip().splitlines() or [f"exit status {done.returncode}"]
-        raise UsageError(f"a fresh process could not run {' and '.join(dict.fromkeys(references))}: {complaint[-1]}")
-    return done.stdout
+    if process.returncode:
+        error_lines = process.stderr.decode(errors="replace").strip().splitlines() or [
+            f"exit status {process.returncode}"
+        ]
+        raise UsageError(f"a fresh process could not run {' and '.join(dict.fromkeys(references))}: {error_lines[-1]}")
+    return process.stdout
 
 
 def main() -> None:
-    """Run the plans on standard input, and write what was asked for to standard output; what systems print goes elsewhere."""
+    """Run the plans from standard input and write the results to standard output; redirect other output to standard error."""
     with os.fdopen(os.dup(1), "wb") as output:
         os.dup2(2, 1)
-        asked, *references = sys.argv[1:]
+        request, *references = sys.argv[1:]
         plans = map(parse_plan, msgspec.msgpack.decode(sys.stdin.buffer.read(), type=list[bytes]))
-        trials = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
-        told: Any = (
-            account_of(run_plan(*trials[0], trace="full"))
-            if asked == "account"
-            else [run_plan(plan, system).digest for plan, system in trials]
+        cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
+        result: Any = (
+            account_of(run_plan(*cases[0], trace="full"))
+            if request == "account"
+            else [run_plan(plan, system).digest for plan, system in cases]
         )
-        output.write(msgspec.msgpack.encode(told))
+        output.write(msgspec.msgpack.encode(result))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Which runs are worth varying, and from when on: where a rare kind of step led to a rare state of the specification."""
+"""Coverage-guided search: vary earlier runs from the point at which a rare action reached a rare specification state."""
 
 from __future__ import annotations
 
@@ -14,36 +14,38 @@ from .course import Course
 from .variation import Variation
 
 UNGUIDED: Final = 4
-"""How many runs are made before the first one is varied."""
+"""Number of unguided runs before the first variation."""
 
 FRESH_AT_FIRST: Final = 4
 FRESH: Final = 2
-"""One in so many plans is no variation, in the first round that has any and later. Only these bring other clusters, settings
-and operations, and find what aimed faults do not."""
+"""One in this many plans is generated from scratch, in the first round with variations and in later rounds.
+
+Only fresh plans introduce new clusters, settings and operations, and they find bugs that targeted faults miss.
+"""
 
 WHOLE: Final = 1 << 40
-"""What weights are parts of. They are whole numbers, so that choices are the same on any machine."""
+"""Fixed-point scale of the weights. Integer weights make the choices identical on every machine."""
 
 
 class RunPrefix(NamedTuple):
-    """A run up to where it came to a state.
+    """The prefix of a run up to the point at which it reached a state.
 
     Attributes:
-        ease: more where the cluster is small, few faults came before, and much of the storm is left.
-        seed, kept, moment: as in a `Variation`.
+        score: Higher if the cluster is small, few faults came before, and much time remains until the heal.
+        seed, prefix_faults, moment: See `Variation`.
     """
 
-    ease: int
+    score: int
     seed: int
-    kept: tuple[tuple[int, Fault], ...]
+    prefix_faults: tuple[tuple[int, Fault], ...]
     moment: Moment
 
 
 class Guide:
-    """Is told of runs in the order of their seeds, so that what it chooses does not depend on the engine.
+    """Chooses which runs to vary. It must receive runs in seed order, so that its choices do not depend on the executor.
 
     Attributes:
-        visits: for each state, how many runs came through it.
+        visits: The number of runs that visited each state.
     """
 
     def __init__(self) -> None:
@@ -52,39 +54,43 @@ class Guide:
         self._steps: Counter[str] = Counter()
         self._varied: Counter[int] = Counter()
 
-    def take(self, course: Course) -> None:
-        """Count the states of a run, and remember for each kind of step the easiest prefix that led to each."""
-        self.visits.update(course.states)
-        self._steps.update(course.steps)
-        for each in course.taken:
-            prefix, prefixes = _prefix(course, each.moment), self._prefixes.setdefault(each.step, {})
-            if each.state not in prefixes or prefix.ease > prefixes[each.state].ease:
+    def take(self, coverage: Course) -> None:
+        """Count the states of a run, and remember the highest-scoring prefix for each action and state."""
+        self.visits.update(coverage.states)
+        self._steps.update(coverage.steps)
+        for each in coverage.taken:
+            prefix, prefixes = _prefix(coverage, each.moment), self._prefixes.setdefault(each.step, {})
+            if each.state not in prefixes or prefix.score > prefixes[each.state].score:
                 prefixes[each.state] = prefix
 
     def varied(self, seeds: Sequence[int]) -> dict[int, Variation]:
-        """The variations that take the place of some of the seeds of a round."""
-        fresh = FRESH if self._varied else FRESH_AT_FIRST
-        return {seed: self._variation(seed) for place, seed in enumerate(seeds, 1) if self._prefixes and place % fresh}
+        """Return the variations that replace some of the seeds of a round."""
+        fresh_interval = FRESH if self._varied else FRESH_AT_FIRST
+        return {
+            seed: self._variation(seed)
+            for position, seed in enumerate(seeds, 1)
+            if self._prefixes and position % fresh_interval
+        }
 
     def _variation(self, seed: int) -> Variation:
-        draw = SeededRng(stream(seed, "guide"))
-        step = draw.weighted({step: self._worth_of_step(step) for step in self._prefixes})
+        rng = SeededRng(stream(seed, "guide"))
+        step = rng.weighted({step: self._step_weight(step) for step in self._prefixes})
         prefixes = self._prefixes[step]
-        state = draw.weighted({state: self._worth_of_state(state, prefix) for state, prefix in prefixes.items()})
-        _, parent, kept, moment = prefixes[state]
+        state = rng.weighted({state: self._state_weight(state, prefix) for state, prefix in prefixes.items()})
+        _, parent, faults, moment = prefixes[state]
         self._varied[parent] += 1
-        return Variation(seed=parent, kept=kept, moment=moment, luck=seed)
+        return Variation(seed=parent, prefix_faults=faults, moment=moment, fault_seed=seed)
 
-    def _worth_of_step(self, step: str) -> int:
-        """More for one that is seldom taken, unless it is hard to come to."""
-        return 1 + max(prefix.ease for prefix in self._prefixes[step].values()) // isqrt(self._steps[step])
+    def _step_weight(self, step: str) -> int:
+        """Return the weight of an action: higher if it is rare and has a high-scoring prefix."""
+        return 1 + max(prefix.score for prefix in self._prefixes[step].values()) // isqrt(self._steps[step])
 
-    def _worth_of_state(self, state: str, prefix: RunPrefix) -> int:
-        """More for one that few runs came through, after an easy prefix, in a plan that was seldom varied."""
-        return 1 + prefix.ease**2 // (self.visits[state] * (1 + self._varied[prefix.seed]))
+    def _state_weight(self, state: str, prefix: RunPrefix) -> int:
+        """Return the weight of a state: higher if it is rare and its prefix scores high and has seldom been varied."""
+        return 1 + prefix.score**2 // (self.visits[state] * (1 + self._varied[prefix.seed]))
 
 
-def _prefix(course: Course, moment: Moment) -> RunPrefix:
-    kept = tuple(each for each in course.faults if each[0] <= moment.at_ns)
-    left = WHOLE * (course.heal_ns - moment.at_ns) // course.heal_ns
-    return RunPrefix(left // (max(3, course.nodes) ** 2 * (1 + len(kept))), course.seed, kept, moment)
+def _prefix(coverage: Course, moment: Moment) -> RunPrefix:
+    faults = tuple(each for each in coverage.faults if each[0] <= moment.at_ns)
+    remaining = WHOLE * (coverage.heal_ns - moment.at_ns) // coverage.heal_ns
+    return RunPrefix(remaining // (max(3, coverage.nodes) ** 2 * (1 + len(faults))), coverage.seed, faults, moment)

@@ -1,8 +1,10 @@
-"""The journal of a campaign: a file of JSON Lines that says what the campaign is, and then what came of each seed.
+"""The results file of a campaign: JSON Lines, with a header that describes the campaign and one line per seed.
 
-Lines stand in the order of the seeds and hold no timings, so a campaign gives the same bytes whoever works it off, and
-however often it is interrupted: a journal that ends early is the beginning of the whole one, and is gone on with. A last
-line that was torn when its writer was killed is cut off.
+Lines are in seed order and contain no wall-clock times, so the file is byte-identical for any executor and any number
+of
+interruptions. An unfinished file is a prefix of the finished one and can be resumed. A partial last line, left by a
+killed
+writer, is truncated.
 
     {"upheld":1,"campaign":{"seed":0,"runs":20000,"groups":[{"system":"raft-kv","variant":"reference",...}],...}}
     {"seed":0,"runs":[{"digest":"1304...","operations":38,"judged":{"raft.linearizable":{"verdict":"upheld"},...},...}]}
@@ -28,16 +30,16 @@ from .run_group import RunResult
 
 FORMAT: Final = 1
 DIFFERENCES_MAX: Final = 3
-"""How many differences from another campaign are named."""
+"""Number of header differences that an error lists."""
 
 
 class Line(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What came of one seed.
+    """One line of a results file.
 
     Attributes:
-        seed: which.
-        runs: one for each run group.
-        lost: why there are none.
+        seed: The seed.
+        runs: One result per run group.
+        lost: The reason why there are no results, or "".
     """
 
     seed: int
@@ -46,11 +48,11 @@ class Line(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Journal:
-    """An open journal. Results are written as they come, each as soon as all before it are there.
+    """An open results file, to which results are appended in seed order.
 
     Attributes:
-        path: of the file.
-        written: how many seeds it holds.
+        path: The path of the file.
+        written: The number of seeds in the file.
     """
 
     def __init__(self, path: Path, file: FileIO, seeds: Sequence[int]) -> None:
@@ -58,10 +60,10 @@ class Journal:
         self._file, self._seeds = file, seeds
 
     def read(self) -> Iterator[Line]:
-        """The lines that it holds; the first thing to do with it, once.
+        """Yield the existing lines. Call this once, before writing.
 
         Raises:
-            UsageError: a line is none, or not that of its seed.
+            UsageError: A line is malformed or has an unexpected seed.
         """
         with self.path.open("rb") as lines:
             next(lines)
@@ -69,16 +71,16 @@ class Journal:
                 try:
                     line = DECODER.decode(text)
                 except msgspec.DecodeError as error:
-                    raise UsageError(f"{self.path}, line {number}: not what came of a seed: {error}") from error
+                    raise UsageError(f"{self.path}, line {number}: invalid result: {error}") from error
                 if self.written == len(self._seeds) or line.seed != self._seeds[self.written]:
-                    raise UsageError(f"{self.path}, line {number}: seed {line.seed} does not belong here")
+                    raise UsageError(f"{self.path}, line {number}: unexpected seed {line.seed}")
                 self.written += 1
                 yield line
 
     def write(self, done: Done) -> None:
-        """Append what came of the next seed."""
-        assert done.seed == self._seeds[self.written], "results come in the order of seeds"
-        self._file.write(_encoded(Line(done.seed, done.result or (), done.lost)))
+        """Append the result of the next seed."""
+        assert done.seed == self._seeds[self.written], "results must be written in seed order"
+        self._file.write(_encode_line(Line(done.seed, done.result or (), done.lost)))
         self.written += 1
 
 
@@ -87,27 +89,26 @@ DECODER: Final = msgspec.json.Decoder(Line)
 
 @contextmanager
 def open_journal(path: Path, campaign: Mapping[str, Any], seeds: Sequence[int]) -> Iterator[Journal]:
-    """The journal of a campaign, begun, or found as it was left.
+    """Create or reopen the results file of a campaign.
 
     Args:
-        path: of the file; its folder is made.
-        campaign: all that decides what is in it, as JSON can say it.
-        seeds: all that the campaign has.
+        path: The path of the file. Missing directories are created.
+        campaign: All parameters that determine the results, as JSON-compatible values.
+        seeds: All seeds of the campaign.
 
     Raises:
-        UsageError: the file is that of another campaign (the text names the differences) or no journal, or somebody is
-            writing it.
+        UsageError: The file belongs to another campaign, is not a results file, or is locked by another writer.
     """
     header = msgspec.json.encode({"upheld": FORMAT, "campaign": campaign}) + b"\n"
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
         file = FileIO(os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC, 0o666), "a+")
     except OSError as error:
-        raise UsageError(f"{path}: cannot keep results there: {error.strerror or error}") from error
+        raise UsageError(f"{path}: cannot write results: {error.strerror or error}") from error
     with file:
         _lock(file, path)
-        _check(path, header)
-        _mend(file, header)
+        _check_header(path, header)
+        _truncate_partial_line(file, header)
         yield Journal(path, file, seeds)
 
 
@@ -118,34 +119,34 @@ def _lock(file: FileIO, path: Path) -> None:
         raise UsageError(f"{path}: another campaign is writing it") from error
 
 
-def _check(path: Path, header: bytes) -> None:
-    """Whether the file is ours to go on with: it has our header, or the beginning of it, or nothing."""
+def _check_header(path: Path, header: bytes) -> None:
+    """Raise `UsageError` unless the file starts with `header`, holds only a prefix of it, or is empty."""
     with path.open("rb") as lines:
         found = next(lines, b"")
     if header.startswith(found):
         return
     try:
-        told = msgspec.json.decode(found)
+        stored = msgspec.json.decode(found)
     except msgspec.DecodeError:
-        told = None
-    if not isinstance(told, dict) or "campaign" not in told:
-        raise UsageError(f"{path}: holds no results of a campaign, and is left as it is; name another file")
-    parted = list(islice(_differences(told, msgspec.json.decode(header), ""), DIFFERENCES_MAX))
+        stored = None
+    if not isinstance(stored, dict) or "campaign" not in stored:
+        raise UsageError(f"{path}: not a results file, so it was left unchanged; choose another path")
+    differences = list(islice(_differences(stored, msgspec.json.decode(header), ""), DIFFERENCES_MAX))
     raise UsageError(
-        f"{path}: holds results of another campaign: {'; '.join(parted)}. Name another file, or remove this one"
+        f"{path}: holds results of another campaign: {'; '.join(differences)}. Choose another path or delete the file"
     )
 
 
-def _mend(file: FileIO, header: bytes) -> None:
-    """Cut off what was torn; a file without a whole header begins anew."""
-    whole = _end_of_last_line(file)
-    file.truncate(whole)
-    if not whole:
+def _truncate_partial_line(file: FileIO, header: bytes) -> None:
+    """Truncate a partial last line, and write the header if the file is then empty."""
+    size = _end_of_last_line(file)
+    file.truncate(size)
+    if not size:
         file.write(header)
 
 
 def _end_of_last_line(file: FileIO) -> int:
-    """How many bytes there are up to the last line feed, searched from the end."""
+    """Return the offset just after the last newline, or 0 if there is none."""
     end = file.seek(0, os.SEEK_END)
     while end > 0:
         begin = max(0, end - (1 << 16))
@@ -157,23 +158,23 @@ def _end_of_last_line(file: FileIO) -> int:
     return 0
 
 
-def _differences(there: Any, here: Any, place: str) -> Iterator[str]:
-    """Where two campaigns differ, each with what the file says and what was asked for."""
-    if isinstance(there, dict) and isinstance(here, dict):
-        for name in dict.fromkeys([*here, *there]):
-            yield from _differences(there.get(name), here.get(name), f"{place}.{name}".lstrip("."))
-    elif isinstance(there, list) and isinstance(here, list) and len(there) == len(here):
-        for number, (mine, other) in enumerate(zip(there, here, strict=True)):
-            yield from _differences(mine, other, f"{place}[{number}]")
-    elif there != here:
-        yield f"{place.removeprefix('campaign.')} is {_short(there)} there and {_short(here)} here"
+def _differences(stored: Any, requested: Any, path: str) -> Iterator[str]:
+    """Yield a description of each difference between the stored and the requested header."""
+    if isinstance(stored, dict) and isinstance(requested, dict):
+        for name in dict.fromkeys([*requested, *stored]):
+            yield from _differences(stored.get(name), requested.get(name), f"{path}.{name}".lstrip("."))
+    elif isinstance(stored, list) and isinstance(requested, list) and len(stored) == len(requested):
+        for number, (left, right) in enumerate(zip(stored, requested, strict=True)):
+            yield from _differences(left, right, f"{path}[{number}]")
+    elif stored != requested:
+        yield f"{path.removeprefix('campaign.')} is {_abbreviate(stored)} in the file, now {_abbreviate(requested)}"
 
 
-def _short(value: Any) -> str:
+def _abbreviate(value: Any) -> str:
     text = msgspec.json.encode(value).decode()
     return text if len(text) <= 60 else f"{text[:57]}..."
 
 
-def _encoded(told: Any) -> bytes:
-    """One line; objects sorted by key."""
-    return msgspec.json.encode(told, order="deterministic") + b"\n"
+def _encode_line(value: Any) -> bytes:
+    """Encode one JSON line with sorted keys."""
+    return msgspec.json.encode(value, order="deterministic") + b"\n"

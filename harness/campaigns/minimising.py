@@ -1,4 +1,4 @@
-"""How a failure of a run group is made minimal, and kept: which smaller plans fail in the same way, for the same reason."""
+"""Shrinking and saving the failures of a run group. A smaller plan must fail in the same way and for the same reason."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from .store import Store
 
 
 class Minimal(msgspec.Struct, frozen=True, kw_only=True):
-    """A failure made minimal, as far as there was time.
+    """A failure, shrunk as far as the time limit allowed.
 
     Attributes:
-        kind, story: of its anomaly.
-        seed: of the plan that it was found with.
-        operations, faults: the size of its plan.
-        replays: how many runs it took; 0 where it is as it was found.
-        digest: of its run.
-        folder: where it is kept, if it is.
+        kind, story: The kind and explanation of the anomaly.
+        seed: The seed of the original plan.
+        operations, faults: The size of the shrunk plan.
+        replays: The number of runs used for shrinking; 0 if the failure was not shrunk.
+        digest: The digest of the failing run.
+        folder: The directory of the saved run, or None if it was not saved.
     """
 
     kind: str
@@ -43,46 +43,46 @@ class Minimal(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def as_found(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> Minimal:
-    """The failure of this seed's plan, kept as it is.
+    """Reproduce the failure of a seed and save it without shrinking.
 
     Raises:
-        NondeterministicRun: the plan does not fail again.
+        NondeterministicRun: The plan does not fail again.
     """
     reproduce, plan = _reproduction(group, claim, kind), group.plan(seed)
     failure = reproduce.first(plan)
-    return _kept(reproduce, Shrunk(failure.plan, failure.run, 0), plan.seed, store)
+    return _save(reproduce, Shrunk(failure.plan, failure.run, 0), plan.seed, store)
 
 
 def minimise(
     group: RunGroup, claim: str, kind: str, store: Store | None, seed: int, *, until: float | None = None
 ) -> Minimal:
-    """The minimal failure that the plan of this seed leads to; it is kept under that seed, whichever its plan has now.
+    """Shrink the failure of a seed and save it under the original seed, even if shrinking changed the plan's seed.
 
-    At `until`, in seconds since 1970, it is as small as it was made by then.
+    Shrinking stops at the Unix time `until`, if given.
 
     Raises:
-        NondeterministicRun: the plan does not fail again.
+        NondeterministicRun: The plan does not fail again.
     """
     reproduce, plan = _reproduction(group, claim, kind), group.plan(seed)
-    return _kept(reproduce, reproduce.smallest(plan, until=until), plan.seed, store)
+    return _save(reproduce, reproduce.smallest(plan, until=until), plan.seed, store)
 
 
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
-    asked = next(each for each in group.properties if each.claim == claim)
-    return Reproduction(group=group, asked=asked, kind=kind)
+    prop = next(each for each in group.properties if each.claim == claim)
+    return Reproduction(group=group, asked=prop, kind=kind)
 
 
-def _kept(reproduce: Reproduction, shrunk: Shrunk, seed: int, store: Store | None) -> Minimal:
-    """What is told of a failure, which is kept with a full trace."""
+def _save(reproduce: Reproduction, shrunk: Shrunk, seed: int, store: Store | None) -> Minimal:
+    """Rerun the shrunk plan with a full trace, save it if there is a store, and return a summary."""
     group, claim = reproduce.group, reproduce.asked.claim
-    built = "+".join((shrunk.plan.variant, *shrunk.plan.mutants))
-    name = f"{built}-{claim}-{seed}"
+    label = "+".join((shrunk.plan.variant, *shrunk.plan.mutants))
+    name = f"{label}-{claim}-{seed}"
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=reproduce.expected(shrunk.run))
     if store is not None:
         minimal = store.told(minimal, name, group.origin)
     run = run_plan(minimal, group.system, trace="full")
     verdict = group.judge(reproduce.asked, run)
-    assert isinstance(verdict, Refuted), f"{claim}: the minimal plan is not refuted again"
+    assert isinstance(verdict, Refuted), f"{claim}: the shrunk plan no longer fails"
     operations, faults = minimal.size
     return Minimal(
         kind=reproduce.kind,
@@ -98,13 +98,13 @@ def _kept(reproduce: Reproduction, shrunk: Shrunk, seed: int, store: Store | Non
 
 @dataclass(frozen=True, kw_only=True)
 class Reproduction:
-    """Runs a plan, and answers the failure when the claim is refuted by the same kind of anomaly.
+    """The predicate for shrinking: runs a plan and returns the failure if it has the same claim and anomaly kind.
 
     Attributes:
-        group: whose runs they are.
-        asked: what the claim says.
-        kind: of its anomaly.
-        basis: what a smaller plan has to keep.
+        group: The run group.
+        prop: The property that must be refuted.
+        kind: The anomaly kind.
+        basis: The conditions that a smaller plan must preserve.
     """
 
     group: RunGroup
@@ -113,7 +113,7 @@ class Reproduction:
     basis: Basis = NONE
 
     def __call__(self, plan: Plan) -> Failure | None:
-        """The failure of that plan; None where there is none."""
+        """Run a plan and return its failure, or None if it does not fail in the same way."""
         run = self.group.run(plan)
         verdict = self.group.judge_alone(self.asked, run)
         if not isinstance(verdict, Refuted) or verdict.anomaly.kind != self.kind:
@@ -124,57 +124,59 @@ class Reproduction:
         return Failure(run, shown_at(verdict, run), retrace=retrace, basis=self.basis)
 
     def expected(self, run: Run) -> Expectation:
-        """What a minimal plan says of its run."""
+        """Return the expectation to store in a shrunk plan."""
         return Expectation(digest=run.digest, anomaly={self.asked.claim: self.kind})
 
     def is_expected(self, failure: Failure) -> bool:
-        """Whether this is the run that its plan expects, and its anomaly."""
-        told = failure.plan.expect
-        return Expectation(digest=told.digest, anomaly=told.anomaly) == self.expected(failure.run)
+        """Return whether the failure has the digest and anomaly that its plan expects."""
+        stored = failure.plan.expect
+        return Expectation(digest=stored.digest, anomaly=stored.anomaly) == self.expected(failure.run)
 
     def first(self, plan: Plan) -> Failure:
-        """The failure that this plan was found to lead to; the run may have to be longer.
+        """Reproduce the original failure of a plan, extending the run if necessary.
 
         Raises:
-            NondeterministicRun: the plan does not fail again.
+            NondeterministicRun: The plan does not fail again.
         """
         failure = self(plan) or self(self.group.decide(self.asked, self.group.run(plan))[0].plan)
         if failure is None:
-            told = f"seed {plan.seed} refuted {self.asked.claim} once, and then no more"
-            raise NondeterministicRun(plan.system, told)
+            message = f"seed {plan.seed} refuted {self.asked.claim} once, but not when rerun"
+            raise NondeterministicRun(plan.system, message)
         return failure
 
     def smallest(self, plan: Plan, *, until: float | None = None) -> Shrunk:
-        """The smallest plan that fails as this one does; one that has been shrunk before is the smallest.
+        """Return the smallest plan found that fails in the same way. An already shrunk plan is returned unchanged.
 
         Raises:
-            NondeterministicRun: the plan does not fail again.
+            NondeterministicRun: The plan does not fail again.
         """
         failure = self.first(plan)
         if failure.plan == plan and self.is_expected(failure):
             return Shrunk(plan, failure.run, 1)
         return shrink(*self.for_smaller(failure, plan), until=until)
 
-    def for_smaller(self, failure: Failure, drawn: Plan) -> tuple[Failure, Reproduction]:
-        """The failure, and how it is found again in smaller plans: they keep what the claim rests on there.
+    def for_smaller(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
+        """Return the failure and predicate for shrinking, both restricted to plans that preserve the claim's preconditions.
 
         Args:
-            failure: where they begin.
-            drawn: the plan that it was found with; the failing one may give the system more time.
+            failure: The failure to start from.
+            original: The generated plan. The failing plan may be an extended version of it.
         """
-        plan, is_about_end = failure.plan, self._is_about_end(failure.run.evidence)
+        plan, depends_on_heal = failure.plan, self._depends_on_heal(failure.run.evidence)
         basis = Basis(
             sizes=frozenset({plan.nodes}) if self.asked.nodes else sizes_kept(self.group.system.sizes, plan),
-            recovery_ns=recovery_ns(drawn) if is_about_end else (0, 0),
-            reads_all=is_about_end and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
+            recovery_ns=recovery_ns(original) if depends_on_heal else (0, 0),
+            reads_all=depends_on_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
         )
         return replace(failure, basis=basis), replace(self, basis=basis)
 
-    def _is_about_end(self, evidence: Evidence) -> bool:
-        """Whether the claim is about what happens after the heal: nobody refutes it who has not heard of the phases."""
+    def _depends_on_heal(self, evidence: Evidence) -> bool:
+        """Return whether the claim concerns the time after the heal, that is, is not refuted without the phase events."""
         history = evidence.history
-        untold = History.of_events((event for event in history if event.process != "phases"), header=history.header)
+        without_phases = History.of_events(
+            (event for event in history if event.process != "phases"), header=history.header
+        )
         try:
-            return not isinstance(self.asked.judge(Evidence(untold, evidence.trace)), Refuted)
-        except Exception:  # noqa: BLE001  # a checker may take the phases for granted
+            return not isinstance(self.asked.judge(Evidence(without_phases, evidence.trace)), Refuted)
+        except Exception:  # noqa: BLE001  # # noqa: BLE001  # a checker may assume that phase events exist
             return True

@@ -1,6 +1,6 @@
-"""A run group: claims that share their runs. A run is made once, and every claim judges it where it was made.
+"""Run groups: claims that share their runs. Each run is made once and checked against all claims in the same worker.
 
-A worker answers with words and counts only; a history is made again when somebody wants to see it.
+A worker returns only verdicts and counts. If a history is needed later, the run is repeated.
 """
 
 from __future__ import annotations
@@ -29,16 +29,16 @@ from .variation import Variation
 
 @dataclass(frozen=True, kw_only=True)
 class Property:
-    """What a claim says of a single run.
+    """The part of a claim that can be checked on a single run.
 
     Attributes:
-        claim: its id.
-        judge: decides from the evidence of one run.
-        antecedent: how often the claim was at risk in a run; None: it always is.
-        blames: kinds of fault without which the same plan must not be refuted.
-        is_sometimes: whether a refutation is what shows it, and no failure.
-        nodes: how many it is about; None: as many as the system may have.
-        vagueness: of several that fail, the one with the least names most directly what is broken, and is told first.
+        claim: The claim id.
+        checker: The checker, which takes the evidence of one run.
+        antecedent: Counts how often the claim was at risk in a run. None means that it always is.
+        blames: The fault kinds that a refutation must depend on: without them, the same plan must not be refuted.
+        is_sometimes: Whether a refuted run demonstrates the claim instead of being a failure.
+        nodes: The cluster size that the claim is about, or None for any size that the system supports.
+        vagueness: The reporting order if several claims fail. The lowest value is the most specific and comes first.
     """
 
     claim: str
@@ -51,18 +51,18 @@ class Property:
 
 
 Load: TypeAlias = Callable[[], tuple[System, tuple[Property, ...]]]
-"""Finds a system and what is said of it, in any process."""
+"""A picklable function that loads a system and its properties."""
 
 
 class Judged(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a checker said about one run.
+    """A summary of the verdict for one claim on one run.
 
     Attributes:
-        word: `upheld`, `refuted` or `undecided`; as JSON it is called `verdict`.
-        kind: of the anomaly.
-        reason: why it is undecided.
-        at_risk: how often the claim was at risk.
-        took_ns: how long what it promises took at most, after the heal; None where the checker does not measure it.
+        word: `upheld`, `refuted` or `undecided`. Serialized as `verdict`.
+        kind: The anomaly kind, if refuted.
+        reason: The reason, if undecided.
+        at_risk: How often the claim was at risk.
+        took_ns: The longest time from the heal until the claim held, or None if the checker does not measure it.
     """
 
     word: str = msgspec.field(name="verdict")
@@ -73,16 +73,16 @@ class Judged(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """What came of one run.
+    """The result of one run, as returned by a worker and stored in a results file.
 
     Attributes:
-        digest: of the run.
-        operations: how many operations its history holds.
-        judged: by claim, of those that had to judge it.
-        fired: by kind of fault.
-        lacking: why the run proves nothing; "" when it may.
-        findings: exceptions in handlers.
-        course: how it went through the specification; None where nobody looks.
+        digest: The run digest.
+        operations: The number of operations in the history.
+        judged: The verdict for each claim that was checked.
+        fired: How often each fault kind fired.
+        lacking: The operations that completed too rarely for the run to count, as text; "" if there are none.
+        findings: The exceptions raised in handlers.
+        course: The specification coverage, or None if it is not measured.
     """
 
     digest: str = ""
@@ -96,19 +96,20 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 @dataclass(frozen=True, kw_only=True)
 class RunGroup:
-    """Claims that share their runs.
+    """A set of claims that are checked on the same runs.
 
     Attributes:
-        system: what is run.
-        properties: what is judged.
-        origin: the module that has the system.
-        load: finds system and properties in another process, since neither can be sent there.
-        variant, mutants, workload, profile, nodes, beyond_budget, fences, settings: how its runs are made.
-        kept: plans of failures that were kept, which it runs in place of those of seeds.
-        store: where histories in progress are written; None writes none.
-        states: tells which states of the specification a run came through, and at which notes; None: nobody looks.
-        is_guided: whether plans that reach new ones are varied further.
-        varied: the seeds whose plans are such variations.
+        system: The system under test.
+        properties: The properties to check.
+        origin: The module that defines the system.
+        load: Loads the system and the properties in a worker process, because neither can be pickled.
+        variant, mutants, workload, profile, nodes, beyond_budget, fences, settings: The parameters of plan generation.
+        saved_plans: Plans of saved failures, to run instead of generated plans.
+        store: The directory for histories of runs in progress, or None to write none.
+        states: Returns the specification states that a run visited, with their positions in the trace. None disables
+            coverage.
+        is_guided: Whether to vary plans that reach new states.
+        varied: The variation for each seed whose plan is varied.
     """
 
     system: System
@@ -130,54 +131,54 @@ class RunGroup:
     varied: Mapping[int, Variation] = field(default_factory=dict, hash=False)
 
     def __getstate__(self) -> dict[str, Any]:
-        """All but what is loaded."""
+        """Return the state without the fields that cannot be pickled."""
         return {name: value for name, value in vars(self).items() if name not in {"system", "properties"}}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        """Load the rest."""
+        """Restore the state, and reload the system and the properties."""
         system, properties = state["load"]()
         vars(self).update(state, system=system, properties=properties)
 
     @property
     def name(self) -> str:
-        """For people, and for the keys of jobs."""
-        built = "+".join((self.variant, *self.mutants))
-        set_so = [f"{name}={value}" for name, value in self.settings]
+        """The display name, which is also the key of the group's jobs."""
+        label = "+".join((self.variant, *self.mutants))
+        settings = [f"{name}={value}" for name, value in self.settings]
         size = [f"nodes={self.nodes}"] if self.nodes else []
-        return " ".join((self.system.name, built, self.workload, self.profile, *set_so, *size))
+        return " ".join((self.system.name, label, self.workload, self.profile, *settings, *size))
 
     @property
     def claims(self) -> tuple[str, ...]:
-        """The ids of its claims."""
+        """The ids of the group's claims."""
         return tuple(each.claim for each in self.properties)
 
     @property
     def kinds(self) -> tuple[str, ...]:
-        """The kinds of fault that its plans may have."""
-        built = self.system.variant(self.variant)
-        return kinds_within(self.system.budget, built, self.profile, beyond_budget=self.beyond_budget)
+        """The fault kinds that the group's plans may contain."""
+        variant = self.system.variant(self.variant)
+        return kinds_within(self.system.budget, variant, self.profile, beyond_budget=self.beyond_budget)
 
     def plan(self, seed: int) -> Plan:
-        """The plan of a seed, or the one at that place among those that were kept."""
+        """Return the plan for a seed. If the group has saved plans, `seed` is an index into them."""
         if self.kept:
-            return self._adopted(self.kept[seed])
-        about: dict[str, Any] = {
+            return self._adapt(self.kept[seed])
+        arguments: dict[str, Any] = {
             "variant": self.variant,
             "mutants": self.mutants,
             "seed": seed,
             "settings": dict(self.settings),
         }
         if self.workload == EXPERIMENT:
-            plan = experiment_plan(self.system, **about)
+            plan = experiment_plan(self.system, **arguments)
         else:
-            about |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
+            arguments |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
             if variation := self.varied.get(seed):
-                about |= {"seed": variation.seed, "faults_of": variation.faults}
-            plan = generate_plan(self.system, nodes=self.nodes, **about)
+                arguments |= {"seed": variation.seed, "faults_of": variation.faults}
+            plan = generate_plan(self.system, nodes=self.nodes, **arguments)
         return replace(plan, fences=self.fences)
 
-    def _adopted(self, plan: Plan) -> Plan:
-        """A plan that was made for another variant of the system, or for its mutants, as one for this group."""
+    def _adapt(self, plan: Plan) -> Plan:
+        """Adapt a plan that was made for another variant or other mutants to this group."""
         front = self.system.variant(self.variant).front
         return replace(
             plan,
@@ -188,33 +189,33 @@ class RunGroup:
         )
 
     def run(self, plan: Plan) -> Run:
-        """Run a plan."""
+        """Run a plan, streaming its history to the store if there is one."""
         if self.store is None:
             return run_plan(plan, self.system)
         with Store(self.store).stream(plan) as history:
             return run_plan(plan, self.system, history=history)
 
     def result(self, claims: Sequence[str], seed: int) -> RunResult:
-        """Make the run of a seed, and let these claims judge it.
+        """Run a seed and check the given claims.
 
-        A plan that was kept for a claim is judged by that one alone: for the others it need not be minimal.
+        A plan saved for one claim is checked only against that claim, because it need not be minimal for the others.
         """
         plan = self.plan(seed)
-        asked = set(claims).intersection(plan.claims or claims)
+        selected = set(claims).intersection(plan.claims or claims)
         run = self.run(plan)
         return RunResult(
             digest=run.digest,
             operations=len(run.evidence.history.operations),
-            judged={each.claim: self._judged(each, run) for each in self.properties if each.claim in asked},
+            judged={each.claim: self._summarize(each, run) for each in self.properties if each.claim in selected},
             fired=dict(run.fired),
-            lacking=self._lacking(run),
+            lacking=self._describe_shortfall(run),
             findings=run.findings,
             course=course_of(run, self.states(run.evidence)) if self.states else None,
         )
 
-    def _judged(self, asked: Property, run: Run) -> Judged:
-        at_risk = 1 if asked.antecedent is None else asked.antecedent(run.evidence)
-        _, verdict = self.decide(asked, run)
+    def _summarize(self, prop: Property, run: Run) -> Judged:
+        at_risk = 1 if prop.antecedent is None else prop.antecedent(run.evidence)
+        _, verdict = self.decide(prop, run)
         return Judged(
             word=word(verdict),
             kind=verdict.anomaly.kind if isinstance(verdict, Refuted) else "",
@@ -223,52 +224,52 @@ class RunGroup:
             took_ns=verdict.evidence.get("took_ns"),
         )
 
-    def _lacking(self, run: Run) -> str:
-        """Which operations completed too rarely while faults acted, so that the run proves nothing; "" when none.
+    def _describe_shortfall(self, run: Run) -> str:
+        """Describe the operations that completed too rarely under faults for the run to count, or return "".
 
-        In a calm group none have to, nor in an experiment, where each operation is there to be judged.
+        There is no minimum for a group without faults, or for an experiment, in which every operation is checked.
         """
         workload = self.system.variant(self.variant).workloads.get(self.workload)
         minimum = workload.minimum if workload and self.kinds else {}
-        done = {action: run.busy.get(action, 0) for action in sorted(minimum)}
-        few = [
-            f"no {action}" if not done[action] else f"only {done[action]} {action}"
-            for action in done
-            if done[action] < minimum[action]
+        counts = {action: run.busy.get(action, 0) for action in sorted(minimum)}
+        shortfalls = [
+            f"no {action}" if not counts[action] else f"only {counts[action]} {action}"
+            for action in counts
+            if counts[action] < minimum[action]
         ]
-        return f"{' and '.join(few)} completed while faults acted" if few else ""
+        return f"{' and '.join(shortfalls)} completed while faults acted" if shortfalls else ""
 
-    def decide(self, asked: Property, run: Run) -> tuple[Run, Verdict]:
-        """The verdict, and the run that it is about: a longer one, where this one ended too early to tell."""
-        verdict = self.judge(asked, run)
+    def decide(self, prop: Property, run: Run) -> tuple[Run, Verdict]:
+        """Return the run and its verdict. If the run was too short to decide, repeat it with a later end."""
+        verdict = self.judge(prop, run)
         if not isinstance(verdict, Undecided) or verdict.until_ns <= run.plan.phases.end_ns:
             return run, verdict
         longer = self.run(prolonged(run.plan, verdict.until_ns))
-        return longer, self.judge(asked, longer)
+        return longer, self.judge(prop, longer)
 
-    def judge(self, asked: Property, run: Run) -> Verdict:
-        """The verdict; a refutation that the blamed faults are not needed for is none, nor is one that the mutants are not."""
-        verdict = self.judge_alone(asked, run)
-        if isinstance(verdict, Refuted) and isinstance(self.unbroken(asked, run.plan), Refuted):
-            return _excused(verdict, run.plan.mutants, "refutes")
+    def judge(self, prop: Property, run: Run) -> Verdict:
+        """Check a run. A refutation becomes undecided if it also occurs without the blamed faults or without the mutants."""
+        verdict = self.judge_alone(prop, run)
+        if isinstance(verdict, Refuted) and isinstance(self.unbroken(prop, run.plan), Refuted):
+            return _downgrade(verdict, run.plan.mutants, "refutes")
         return verdict
 
-    def unbroken(self, asked: Property, plan: Plan) -> Verdict | None:
-        """What comes of a plan for mutants where nothing is broken; None where the plan has no mutants, or need not fail."""
-        if not plan.mutants or asked.is_sometimes:
+    def unbroken(self, prop: Property, plan: Plan) -> Verdict | None:
+        """Return the verdict for the plan without its mutants, or None if it has none or the claim is a `sometimes` claim."""
+        if not plan.mutants or prop.is_sometimes:
             return None
-        return self.judge_alone(asked, self.run(replace(plan, mutants=())))
+        return self.judge_alone(prop, self.run(replace(plan, mutants=())))
 
-    def judge_alone(self, asked: Property, run: Run) -> Verdict:
-        """The verdict, whatever the same plan does to a system that is not broken."""
-        verdict = asked.judge(run.evidence)
-        if isinstance(verdict, Refuted) and asked.blames:
-            spared = self.run(without_kinds(run.plan, asked.blames))
-            if isinstance(asked.judge(spared.evidence), Refuted):
-                return _excused(verdict, sorted(asked.blames), "shows")
+    def judge_alone(self, prop: Property, run: Run) -> Verdict:
+        """Check a run without comparing it to the unmutated system."""
+        verdict = prop.judge(run.evidence)
+        if isinstance(verdict, Refuted) and prop.blames:
+            control = self.run(without_kinds(run.plan, prop.blames))
+            if isinstance(prop.judge(control.evidence), Refuted):
+                return _downgrade(verdict, sorted(prop.blames), "shows")
         return verdict
 
 
-def _excused(verdict: Refuted, names: Iterable[str], does: str) -> Undecided:
-    """What a refutation is worth that needs none of what it should be due to."""
-    return Undecided(f"the same plan {does} it without {', '.join(names)}, too", checker=verdict.checker)
+def _downgrade(verdict: Refuted, names: Iterable[str], verb: str) -> Undecided:
+    """Return the undecided verdict for a refutation that also occurs without the named faults or mutants."""
+    return Undecided(f"the same plan {verb} it without {', '.join(names)}, too", checker=verdict.checker)

@@ -1,11 +1,4 @@
-"""Conformance laws: what any model, checker, engine, node and replicated data type must keep, as functions for test suites.
-
-    def test_my_queue_is_a_model() -> None:
-        check_model(MyQueue(), calls)
-
-Each law is a Hypothesis property and raises `AssertionError` that says what is broken, with the smallest case that shows it.
-How many cases are tried is a matter of the Hypothesis profile.
-"""
+"""The former name of `upheld.testing.contracts`, which existing test suites may still import."""
 
 from __future__ import annotations
 

@@ -1,25 +1,9 @@
-"""How a law is put to the test."""
+"""The former name of `upheld.testing.contracts.properties`."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from ..contracts.properties import run_property
 
-from hypothesis import Phase, settings
-from hypothesis.errors import Flaky
+__all__ = ["hold"]
 
-__tracebackhide__ = True  # pytest shows where a law was called for, and what was broken
-
-
-def hold(law: Callable[[], None]) -> None:
-    """Try a property on many cases, and fail with the smallest one that breaks it.
-
-    Hypothesis would go on to tell which parts of that do not matter, which takes longer than all else; and its deadline would
-    fail on a busy machine. Whoever breaks a law only now and then has broken it.
-    """
-    phases = [phase for phase in settings().phases if phase is not Phase.explain]
-    try:
-        settings(phases=phases, deadline=None)(law)()
-    except Flaky as flaky:
-        for error in getattr(flaky, "exceptions", ()):
-            raise error from None
-        raise
+hold = run_property

@@ -23,10 +23,10 @@ COUNTERS, plan_of = toys.COUNTERS, toys.plan_of
 PLAN = plan_of(operations=[PlannedOperation(0, 0, "add", argument=1)])
 
 
-REPEATED = "one run differs from the next in the same process"
-OUTLIVED = f"{REPEATED}, and fresh processes agree: state in a module or a class outlives a run"
-EVERYWHERE = f"{REPEATED}, and so do fresh processes (datetime.now(), id(), or the hash of an object)"
-FRESH = "a fresh process with other string hashes, of another user, gives another run"
+REPEATED = "consecutive runs in one process differ"
+OUTLIVED = f"{REPEATED}, but fresh processes agree: module or class state outlives a run"
+EVERYWHERE = f"{REPEATED}, and so do fresh processes (check for datetime.now(), id() or object hashes)"
+FRESH = "the run differs in a fresh process with another hash seed and user"
 
 
 @pytest.mark.parametrize(
@@ -50,7 +50,7 @@ FRESH = "a fresh process with other string hashes, of another user, gives anothe
 def test_what_no_fence_sees_is_found_by_repetition_and_the_first_difference_is_named(stray: str, said: str) -> None:
     with pytest.raises(NondeterministicRun) as caught:
         check_determinism(PLAN, f"strays:{stray}")
-    reason, first = caught.value.difference.split(". The first difference is number ")
+    reason, first = caught.value.difference.split(". The first difference is entry ")
     assert reason.startswith(said)
     one, other = first.split(" in one, ")
     noted = r"'.*n1 proposed .*' at \d+ ns"

@@ -206,7 +206,7 @@ def test_a_scheduler_that_does_not_answer_is_a_usage_error(works: ModuleType, mo
     monkeypatch.setattr(importlib.import_module("upheld.harness.campaigns.engines.dask"), "CONNECT_S", 0.2)
     with started(engines.engine("dask", jobs=1, scheduler="tcp://127.0.0.1:1")) as engine:
         engine.submit(Job("squares", works.square, range(3)))
-        with pytest.raises(UsageError, match=r"no scheduler of dask answers at tcp://127\.0\.0\.1:1"):
+        with pytest.raises(UsageError, match=r"cannot reach a dask scheduler at tcp://127\.0\.0\.1:1"):
             list(engine.completed())
 
 
@@ -315,7 +315,7 @@ def test_control_c_ends_it_and_its_workers_without_a_word(name: str) -> None:
     [
         ("ray", 1, None, "there are inline, local, dask"),
         ("local", 0, None, "at least 1"),
-        ("local", 1, "tcp://127.0.0.1:1", "a scheduler is for the engine dask"),
+        ("local", 1, "tcp://127.0.0.1:1", "a scheduler requires the dask executor"),
     ],
 )
 def test_an_engine_that_does_not_exist_is_a_usage_error(name: str, jobs: int, scheduler: str | None, says: str) -> None:

@@ -79,7 +79,7 @@ def test_of_the_runs_that_came_to_a_state_the_one_with_the_fewest_faults_is_vari
 
 def variations(*kept: Fault, kinds: Sequence[str] = tuple(FAULTS), most: int = 3) -> Iterator[tuple[Fault, ...]]:
     """The faults of many variations at `VOTE`, among three nodes of which so many may be down, and one lost."""
-    for luck in range(80):
+    for seed in range(80):
         storm = Storm(
             SeededRng(stream(0, "faults")),
             kinds,
@@ -90,7 +90,7 @@ def variations(*kept: Fault, kinds: Sequence[str] = tuple(FAULTS), most: int = 3
             timeout_ns=SECOND,
         )
         began = tuple((fault.at_ns or 0, fault) for fault in kept)
-        yield Variation(seed=0, kept=began, moment=VOTE, luck=luck).faults(storm)
+        yield Variation(seed=0, prefix_faults=began, moment=VOTE, fault_seed=seed).faults(storm)
 
 
 def test_no_new_fault_begins_before_the_moment() -> None:

@@ -76,11 +76,14 @@ def test_it_can_be_left_and_gone_on_with_at_every_byte(path: Path) -> None:
 @pytest.mark.parametrize(
     ("other", "says"),
     [
-        ({**CAMPAIGN, "seed": 11}, "seed is 10 there and 11 here"),
-        ({**CAMPAIGN, "runs": 5}, "runs is 4 there and 5 here"),
-        ({**CAMPAIGN, "groups": [{"profile": "calm", "claims": ["a", "b"]}]}, 'groups[0].profile is "storm" there and'),
-        ({**CAMPAIGN, "groups": [{"profile": "storm", "claims": ["a"]}]}, 'claims is ["a","b"] there and ["a"] here'),
-        ({**CAMPAIGN, "nodes": 3}, "nodes is null there and 3 here"),
+        ({**CAMPAIGN, "seed": 11}, "seed is 10 in the file, now 11"),
+        ({**CAMPAIGN, "runs": 5}, "runs is 4 in the file, now 5"),
+        (
+            {**CAMPAIGN, "groups": [{"profile": "calm", "claims": ["a", "b"]}]},
+            'groups[0].profile is "storm" in the file, now',
+        ),
+        ({**CAMPAIGN, "groups": [{"profile": "storm", "claims": ["a"]}]}, 'claims is ["a","b"] in the file, now ["a"]'),
+        ({**CAMPAIGN, "nodes": 3}, "nodes is null in the file, now 3"),
     ],
 )
 def test_that_of_another_campaign_is_left_alone_and_the_difference_named(
@@ -97,7 +100,7 @@ def test_that_of_another_campaign_is_left_alone_and_the_difference_named(
 def test_a_file_that_is_none_is_left_alone(tmp_path: Path, content: str) -> None:
     path = tmp_path / "diary"
     path.write_text(content)
-    with pytest.raises(UsageError, match="holds no results of a campaign"):
+    with pytest.raises(UsageError, match="not a results file"):
         write(path, RUNS)
     assert path.read_text() == content
 
@@ -105,9 +108,9 @@ def test_a_file_that_is_none_is_left_alone(tmp_path: Path, content: str) -> None
 @pytest.mark.parametrize(
     ("line", "says"),
     [
-        ('{"seed":12}', "line 3: seed 12 does not belong here"),
-        ('{"seed":"11"}', "line 3: not what came of a seed"),
-        ("{", "line 3: not what came of a seed"),
+        ('{"seed":12}', "line 3: unexpected seed 12"),
+        ('{"seed":"11"}', "line 3: invalid result"),
+        ("{", "line 3: invalid result"),
     ],
 )
 def test_a_line_that_was_tampered_with_is_named(path: Path, line: str, says: str) -> None:
@@ -125,7 +128,7 @@ def test_two_campaigns_cannot_write_it_at_once(path: Path) -> None:
 
 
 def test_where_it_cannot_be_kept_is_a_usage_error(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="cannot keep results there"):
+    with pytest.raises(UsageError, match="cannot write results"):
         write(tmp_path, RUNS)
 
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from upheld import UsageError
-from upheld.testing.campaign import Asked, again, asked, hold
+from upheld.testing.campaign import MarkerArguments, find_unexpected_results, parse_markers, rerun_command
 
 CELL = Path(__file__).resolve().parents[2] / "examples" / "cell.py"
 
@@ -21,20 +21,23 @@ def mark(**told: Any) -> Any:
 
 def test_what_a_test_leaves_open_is_taken_from_its_class() -> None:
     marks = [mark(claims="cell.linearizable"), mark(claims="no", runs=7)]
-    told = asked(marks, CELL, runs=None)
-    assert told == Asked(system=str(CELL), claims="cell.linearizable", runs=7)
-    assert asked(marks, CELL, runs=3).runs == 3
+    told = parse_markers(marks, CELL, runs=None)
+    assert told == MarkerArguments(system=str(CELL), claims="cell.linearizable", runs=7)
+    assert parse_markers(marks, CELL, runs=3).runs == 3
 
 
 def test_a_system_that_is_no_file_is_meant_by_its_name() -> None:
-    assert asked([mark(system="raft-kv")], CELL, runs=None).system == "raft-kv"
+    assert parse_markers([mark(system="raft-kv")], CELL, runs=None).system == "raft-kv"
 
 
 def test_a_claim_that_says_nothing_about_a_variant_is_no_pass(tmp_path: Path) -> None:
-    about = Asked(system=str(CELL), claims="cell.linearizable", variant="as-stated")
-    with pytest.raises(UsageError, match=r"cell\.linearizable says nothing about .*cell\.py as-stated"):
-        hold(about, seed=0, store=tmp_path)
+    about = MarkerArguments(system=str(CELL), claims="cell.linearizable", variant="as-stated")
+    with pytest.raises(UsageError, match=r"cell\.linearizable does not apply to .*cell\.py as-stated"):
+        find_unexpected_results(about, seed=0, store=tmp_path)
 
 
 def test_the_line_that_runs_a_test_again_can_be_pasted() -> None:
-    assert again("/a b/test_x.py::test_y[1]", seed=0, runs=None) == "pytest '/a b/test_x.py::test_y[1]' --upheld-seed=0"
+    assert (
+        rerun_command("/a b/test_x.py::test_y[1]", seed=0, runs=None)
+        == "pytest '/a b/test_x.py::test_y[1]' --upheld-seed=0"
+    )

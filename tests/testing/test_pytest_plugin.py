@@ -179,7 +179,7 @@ def test_nobody_knowing_is_a_failure_with_its_reason(section: Callable[[str], st
 
 @pytest.mark.parametrize(
     ("test", "complaint"),
-    [("test_misspelt", "did you mean cell.linearizable"), ("test_without_names", "each by its name")],
+    [("test_misspelt", "did you mean cell.linearizable"), ("test_without_names", "only keyword arguments")],
 )
 def test_a_marker_that_makes_no_sense_says_what_would(test: str, complaint: str, section: Callable[[str], str]) -> None:
     assert complaint in section(test)

@@ -54,7 +54,7 @@ def test_of_a_model_that_is_not_ours_one_has_to_say_what_is_asked() -> None:
     class Mine(Register):
         name = "mine"
 
-    with pytest.raises(UsageError, match="nobody knows what may be asked of mine"):
+    with pytest.raises(UsageError, match="no default calls for model mine"):
         calls(Mine())
 
 

@@ -1,8 +1,8 @@
-"""Where seeds are worked off: an ordered list of jobs, on this process, on several, or on many machines.
+"""Executors, which run an ordered list of jobs in this process, in local worker processes or on a Dask cluster.
 
-An engine has three calls: `submit` a job, take what is `completed`, `cancel`. A worker that a seed ends, or that hangs
-in one, is replaced: the seed is reported as lost, by name, and nothing else is. (An executor of the standard library
-loses all that is in flight; Pebble loses the chunk.)
+An executor has three methods: `submit`, `completed` and `cancel`. If a seed crashes or hangs its worker, the worker is
+replaced and only that seed is reported as lost. (The standard library's executors lose all work in flight, and Pebble
+loses the whole chunk.)
 """
 
 from __future__ import annotations
@@ -19,28 +19,28 @@ ENGINES = ("inline", "local", "dask")
 
 
 def engine(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, scheduler: str | None = None) -> Engine:
-    """The engine of that name.
+    """Create an executor by name.
 
     Args:
-        name: `local` (processes of this machine), `dask` (a cluster of dask.distributed) or `inline` (this process).
-        jobs: how many processes; a cluster that runs already has its own.
-        memory_max: how many bytes of data each may hold; a seed that needs more is lost. This process is not limited.
-        scheduler: the address of the cluster; None starts one of `jobs` processes here. Only for `dask`.
+        name: `local` (processes on this machine), `dask` (a dask.distributed cluster) or `inline` (this process).
+        jobs: The number of worker processes. Ignored for an existing cluster.
+        memory_max: The data size limit of each worker in bytes; a seed that exceeds it is lost. Ignored for `inline`.
+        scheduler: The address of a Dask scheduler, or None to start a local cluster. Only valid for `dask`.
 
     Raises:
-        UsageError: there is no such engine, or it is not installed, or has no use for these arguments.
+        UsageError: The executor is unknown or not installed, or the arguments are invalid for it.
     """
     if jobs < 1:
-        raise UsageError(f"{jobs} jobs cannot work anything off; it takes at least 1")
+        raise UsageError(f"jobs must be at least 1, got {jobs}")
     if scheduler is not None and name != "dask":
-        raise UsageError(f"a scheduler is for the engine dask, and not for {name}")
+        raise UsageError(f"a scheduler requires the dask executor, not {name}")
     match name:
         case "inline":
             return Inline()
         case "local":
             return Local(jobs, memory_max=memory_max)
         case "dask":
-            from .dask import Dask  # noqa: PLC0415  # heavy, and not installed everywhere
+            from .dask import Dask  # noqa: PLC0415  # optional, and slow to import
 
             return Dask(jobs, scheduler=scheduler, memory_max=memory_max)
-    raise no_such("engine", name, ENGINES)
+    raise no_such("executor", name, ENGINES)

@@ -1,4 +1,4 @@
-"""What is still to be done, and how much of it a worker is given at once."""
+"""The queue of pending jobs, and its division into blocks of seeds for the workers."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from typing import Final
 
 from .contract import Job
 
-MEMORY_OF_PACE: Final = 0.7
-"""How much of the pace so far stays when a seed has taken another time."""
+SMOOTHING: Final = 0.7
+"""Weight of the previous estimate in the exponential moving average of the time per seed."""
 
 
 class Backlog:
-    """Jobs in their order, cut into blocks that take about `block_s` seconds each.
+    """A queue of jobs that hands out blocks of about `block_s` seconds of work.
 
-    How long a seed takes is learnt job by job; a job that nobody knows begins with a block of one.
+    The time per seed is estimated for each job. A job without an estimate starts with a block of one seed.
     """
 
     def __init__(self, *, block_s: float, block_max: int) -> None:
@@ -24,24 +24,24 @@ class Backlog:
         self._seed_s: dict[str, float] = {}
 
     def __len__(self) -> int:
-        """How many seeds there are."""
+        """Return the number of pending seeds."""
         return sum(len(job.seeds) for job in self._jobs)
 
     def add(self, job: Job, *, first: bool = False) -> None:
-        """Behind all others, or before them."""
+        """Add a job at the back of the queue, or at the front if `first` is true."""
         (self._jobs.appendleft if first else self._jobs.append)(job)
 
     def forget(self, key: str | None) -> None:
-        """Drop that job, or all."""
+        """Drop the job with this key, or all jobs if `key` is None."""
         self._jobs = deque(job for job in self._jobs if key is not None and job.key != key)
 
     def learn(self, key: str, took_s: float) -> None:
-        """A seed of that job has taken so long."""
+        """Update a job's estimated time per seed."""
         before = self._seed_s.get(key, took_s)
-        self._seed_s[key] = MEMORY_OF_PACE * before + (1 - MEMORY_OF_PACE) * took_s
+        self._seed_s[key] = SMOOTHING * before + (1 - SMOOTHING) * took_s
 
     def next_block(self, workers: int) -> Job | None:
-        """The next seeds for one of so many workers; None when nothing is left."""
+        """Return the next block for one of `workers` workers, or None if the queue is empty."""
         while self._jobs:
             job = self._jobs.popleft()
             count = self._block_size(job, workers)
@@ -52,7 +52,7 @@ class Backlog:
         return None
 
     def _block_size(self, job: Job, workers: int) -> int:
-        """As many seeds as the time holds, but never more than leaves the other workers their share."""
-        known = self._seed_s.get(job.key)
-        wanted = 1 if known is None else int(self._block_s / max(known, 1e-6))
+        """Return the number of seeds that fit in `block_s`, capped at one worker's share of the job."""
+        estimate_s = self._seed_s.get(job.key)
+        wanted = 1 if estimate_s is None else int(self._block_s / max(estimate_s, 1e-6))
         return max(1, min(wanted, self._block_max, -(-len(job.seeds) // workers)))

@@ -1,4 +1,4 @@
-"""What every engine promises: it works off jobs, seed by seed, and names the seed that it loses."""
+"""The executor interface, with its jobs and results."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from ....histories.errors import UpheldError
 
 
 class NoWorkers(UpheldError):
-    """Nobody is left who works anything off, and nobody comes; what was done before stays done."""
+    """No workers remain and none will be started. Results that were already delivered remain valid."""
 
 
 @dataclass(frozen=True)
 class Job:
-    """One function, applied to many seeds.
+    """A function to apply to a sequence of seeds.
 
     Attributes:
-        key: names it.
-        work: called with a seed; for other processes it must be picklable (a module's function, a `partial`, a dataclass).
-        seeds: in the order in which they are to be worked off.
-        patience: how many times as long as a run a seed may take, before it is said to hang.
+        key: The name of the job.
+        work: The function, which takes a seed. It must be picklable to run in another process.
+        seeds: The seeds, in the order in which to start them.
+        timeout_factor: The multiple of the normal run timeout after which a seed is considered hung.
     """
 
     key: str
@@ -32,12 +32,12 @@ class Job:
 
 @dataclass(frozen=True)
 class Done:
-    """One seed of a job that was worked off.
+    """The result of one seed of a job.
 
     Attributes:
-        key, seed: whose.
-        result: what the work answered; None where it was lost.
-        lost: why there is no result (it killed its process, hung, or needed too much memory); "" where there is one.
+        key, seed: The job's key and the seed.
+        result: The return value of the job's function, or None if the seed was lost.
+        lost: Why there is no result (the seed killed its process, hung or ran out of memory), or "".
     """
 
     key: str
@@ -47,21 +47,21 @@ class Done:
 
 
 class Engine(Protocol):
-    """Works off jobs. Nothing about results may depend on which engine did it, only their order of arrival."""
+    """Runs jobs. The choice of executor may affect the order in which results arrive, but not the results."""
 
     def submit(self, job: Job, *, first: bool = False) -> None:
-        """Add a job behind all others, or before them; allowed while `completed` is being read."""
+        """Queue a job, at the front if `first` is true. May be called while iterating over `completed`."""
         ...
 
     def completed(self) -> Iterator[Done]:
-        """Every seed as it is done, until there is nothing left.
+        """Yield the result of each seed as it finishes, until no work remains.
 
         Raises:
-            NoWorkers: nobody is left to do it.
-            Exception: whatever a work raised, with its place as a note.
+            NoWorkers: No workers remain.
+            Exception: Any exception from a job's function, with the worker's traceback as a note.
         """
         ...
 
     def cancel(self, key: str | None = None) -> None:
-        """Forget the seeds of that job that have not begun; without a key: stop everything, workers too, at once."""
+        """Drop the unstarted seeds of a job. Without a key, stop all jobs and workers immediately."""
         ...

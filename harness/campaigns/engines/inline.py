@@ -1,4 +1,4 @@
-"""Seeds one after the other in this process: for debugging, and where processes cannot be had."""
+"""An executor that runs seeds sequentially in this process, for debugging or when subprocesses are unavailable."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from .contract import Done, Job
 
 
 class Inline:
-    """Works off everything here. A seed that crashes or hangs takes this process with it."""
+    """An in-process executor. A seed that crashes or hangs does the same to this process."""
 
     def __init__(self) -> None:
         self._queue: deque[Job] = deque()
 
     def submit(self, job: Job, *, first: bool = False) -> None:
-        """Add a job behind all others, or before them."""
+        """Queue a job, at the front if `first` is true."""
         (self._queue.appendleft if first else self._queue.append)(job)
 
     def completed(self) -> Iterator[Done]:
-        """Every seed in order."""
+        """Run the seeds in order and yield their results."""
         while self._queue:
             job = self._queue[0]
             if not job.seeds:
@@ -29,5 +29,5 @@ class Inline:
             yield Done(job.key, job.seeds[0], job.work(job.seeds[0]))
 
     def cancel(self, key: str | None = None) -> None:
-        """Forget the seeds of that job, or of all."""
+        """Drop the remaining seeds of a job, or of all jobs if `key` is None."""
         self._queue = deque(job for job in self._queue if key is not None and job.key != key)

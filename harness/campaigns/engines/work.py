@@ -1,4 +1,4 @@
-"""How a worker works off one seed, whatever engine it belongs to, and how its memory is limited."""
+"""Worker-side code shared by the executors: running one seed and limiting memory."""
 
 from __future__ import annotations
 
@@ -16,71 +16,72 @@ from .backlog import Backlog
 from .contract import Done
 
 MEMORY_MAX: Final = 4 << 30
-"""How many bytes of data a worker may hold, unless somebody says otherwise: far more than a run should need."""
+"""Default data size limit of a worker in bytes, far more than a run should need."""
 
 HANG_S: Final = 120.0
-"""A seed that takes longer than this hangs."""
+"""Time after which a seed is considered hung."""
 
 SINGLE_THREADED: Final = dict.fromkeys(("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "RAYON_NUM_THREADS"), "1")
-"""For the environment of a worker: its libraries stay on one thread each, since there is a worker for each core."""
+"""Environment variables that limit a worker's libraries to one thread, since there is one worker per core."""
 
 
 @dataclass(frozen=True)
 class WorkerAnswer:
-    """What a worker says about one seed.
+    """A worker's reply for one seed.
 
     Attributes:
-        result: of the work.
-        took_s: how long it took.
-        error: what the work raised; `place`: where.
+        result: The return value of the job's function.
+        took_s: The wall time used.
+        error: The exception that the function raised, if any.
+        traceback: The formatted traceback of `error`.
     """
 
     result: Any = None
     took_s: float = 0.0
     error: BaseException | None = None
-    place: str = ""
+    traceback: str = ""
 
-    def told(self, key: str, seed: int, backlog: Backlog) -> Done:
-        """The seed as done; the backlog learns how long it took.
+    def to_result(self, key: str, seed: int, backlog: Backlog) -> Done:
+        """Convert the reply to a result, and record its duration in the backlog.
 
         Raises:
-            Exception: what the work raised, with its place as a note.
+            Exception: The exception from the job's function, with the worker's traceback as a note.
         """
         if self.error is not None:
-            self.error.add_note(f"while working on seed {seed} of {key}\n{self.place}")
+            self.error.add_note(f"while working on seed {seed} of {key}\n{self.traceback}")
             raise self.error
         backlog.learn(key, self.took_s)
         return Done(key, seed, self.result)
 
 
 class Bench:
-    """Where a process works: keeps the functions that it was given, unpickled, from seed to seed."""
+    """Runs seeds in a worker, caching each job's unpickled function."""
 
     def __init__(self) -> None:
-        self._works: dict[bytes, Callable[[int], Any]] = {}
+        self._functions: dict[bytes, Callable[[int], Any]] = {}
 
-    def work_off(self, pickled: bytes, seed: int) -> WorkerAnswer:
-        """What came of that seed.
+    def run(self, pickled: bytes, seed: int) -> WorkerAnswer:
+        """Apply the pickled function to a seed.
 
         Raises:
-            MemoryError: it needed more than this process may have.
+            MemoryError: The seed exceeded the memory limit of this process.
         """
-        began, known = time.perf_counter(), pickled in self._works
+        start, is_cached = time.perf_counter(), pickled in self._functions
         try:
-            if not known:
-                self._works[pickled] = pickle.loads(pickled)  # noqa: S301  # from our own parent
-            result = self._works[pickled](seed)
+            if not is_cached:
+                self._functions[pickled] = pickle.loads(pickled)  # noqa: S301  # from our own parent
+            result = self._functions[pickled](seed)
         except MemoryError:
             raise
         except Exception as error:  # noqa: BLE001  # it is raised again in the parent
-            return WorkerAnswer(error=_portable(error), place=traceback.format_exc())
-        if not known:
-            gc.freeze()  # what the imports made stays for ever
-        return WorkerAnswer(result, time.perf_counter() - began)
+            return WorkerAnswer(error=_make_picklable(error), traceback=traceback.format_exc())
+        if not is_cached:
+            gc.freeze()  # # objects created by imports are never garbage
+        return WorkerAnswer(result, time.perf_counter() - start)
 
 
-def _portable(error: Exception) -> Exception:
-    """The exception itself where it survives the way to another process, otherwise one that says the same."""
+def _make_picklable(error: Exception) -> Exception:
+    """Return the exception if it survives pickling, or else a `RuntimeError` with its type and message."""
     try:
         copy = pickle.loads(pickle.dumps(error))  # noqa: S301  # our own
     except Exception:  # noqa: BLE001  # its constructor may do anything
@@ -90,7 +91,7 @@ def _portable(error: Exception) -> Exception:
 
 @contextmanager
 def memory_limited(memory_max: int) -> Iterator[None]:
-    """This process may hold so many bytes of data; what asks for more gets a MemoryError (native code may abort)."""
+    """Limit the data size of this process. Exceeding the limit raises `MemoryError`, or may abort in native code."""
     soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
     wanted = memory_max if hard == resource.RLIM_INFINITY else min(memory_max, hard)
     resource.setrlimit(resource.RLIMIT_DATA, (wanted, hard))
@@ -101,5 +102,5 @@ def memory_limited(memory_max: int) -> Iterator[None]:
 
 
 def too_much(memory_max: int) -> str:
-    """Why a seed is lost that needed more memory than there was."""
+    """Return the reason to report for a seed that exceeded the memory limit."""
     return f"needed more than {memory_max >> 20:,} MB of memory"

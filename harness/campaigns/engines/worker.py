@@ -1,7 +1,8 @@
-"""One process that works off blocks of seeds: what its parent holds of it, and what it does.
+"""A worker process of the local executor: the parent's handle to it, and its main loop.
 
-It answers seed by seed, in order. Which seed it is at stands in memory that both share, so that a process that ends
-without a word still tells whose fault it was: that of the seed that it was at, and nobody's when it was between two.
+The worker replies once per seed, in order. It publishes the position of its current seed in shared memory, so that
+after
+a crash the parent can determine which seed was running, if any.
 """
 
 from __future__ import annotations
@@ -27,96 +28,97 @@ from .contract import Job
 from .work import SINGLE_THREADED, Bench, WorkerAnswer, memory_limited, too_much
 
 STANDARD_ERROR: Final = 2
-"""What a system prints must not mix with what we print."""
+"""The file descriptor for a worker's standard output, which must not mix with ours."""
 
 OUT_OF_MEMORY: Final = 112
-"""The exit status of a worker whose seed needed more memory than it may have."""
+"""The exit status of a worker that exceeded its memory limit."""
 
 ENDING_S: Final = 10.0
-"""How long a process may go on that answers no more; a thread that a system has left behind can keep it for ever."""
+"""Time to wait for a disconnected worker to exit. A thread leaked by the system under test can keep it alive forever."""
 
-NOTHING: Final = Job("", int, ())
+EMPTY_JOB: Final = Job("", int, ())
 
-PLACE_BYTES: Final = 8
-"""The shared memory: the place in its block, from 1, of the seed that a worker is at; 0 between seeds."""
+POSITION_BYTES: Final = 8
+"""Size of the shared memory, which holds the 1-based position of the current seed in its block, or 0 between seeds."""
 
 
 @dataclass(eq=False)
 class Worker:
-    """A process, its connection, and the block that it was given.
+    """The parent's handle to a worker process.
 
     Attributes:
-        process, connection, place: the process, and what is shared with it.
-        memory_max: how many bytes of data it may hold.
-        block: what it was given last.
-        seeds: those of its block that it has not answered.
-        greeted: whether it has ever said a word.
+        process, connection: The process and the connection to it.
+        position: The shared memory that holds the position of the current seed.
+        memory_max: The worker's data size limit in bytes.
+        block: The most recently assigned block.
+        seeds: The seeds of that block that have no reply yet.
+        has_started: Whether the worker has sent any message.
     """
 
     process: subprocess.Popen[bytes]
     connection: Connection
-    place: mmap
+    position: mmap
     memory_max: int
-    block: Job = NOTHING
+    block: Job = EMPTY_JOB
     seeds: deque[int] = field(default_factory=deque)
-    greeted: bool = False
+    has_started: bool = False
     _since: float = 0.0
-    _is_cut_off: bool = False
+    _is_disconnected: bool = False
 
     @classmethod
     def start(cls, memory_max: int) -> Worker:
-        """A fresh interpreter that knows our path, with its hash seed pinned and its libraries on one thread each."""
-        ours, theirs = Pipe()
+        """Start an interpreter with our `sys.path`, a fixed hash seed and single-threaded libraries."""
+        parent_end, child_end = Pipe()
         pinned = {"PYTHONHASHSEED": "0", "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
         with TemporaryFile() as shared:
-            shared.write(bytes(PLACE_BYTES))
+            shared.write(bytes(POSITION_BYTES))
             shared.flush()
-            serving = f"from {__name__} import serve; serve({theirs.fileno()}, {shared.fileno()}, {memory_max})"
-            with _uninterrupted():
+            script = f"from {__name__} import serve; serve({child_end.fileno()}, {shared.fileno()}, {memory_max})"
+            with _sigint_blocked():
                 process = subprocess.Popen(  # noqa: S603  # our own interpreter
-                    [sys.executable, "-u", "-P", "-c", serving],
+                    [sys.executable, "-u", "-P", "-c", script],
                     env={**os.environ, **SINGLE_THREADED, **pinned},
-                    pass_fds=[theirs.fileno(), shared.fileno()],
+                    pass_fds=[child_end.fileno(), shared.fileno()],
                     stdin=subprocess.DEVNULL,
                     stdout=STANDARD_ERROR,
                 )
-            place = mmap(shared.fileno(), PLACE_BYTES)
-        theirs.close()
-        return cls(process, ours, place, memory_max)
+            position = mmap(shared.fileno(), POSITION_BYTES)
+        child_end.close()
+        return cls(process, parent_end, position, memory_max)
 
-    def give(self, block: Job) -> None:
-        """Let it work off these seeds."""
+    def assign(self, block: Job) -> None:
+        """Send a block to the worker."""
         self.block = block
         self._since = time.monotonic()
         self.seeds.extend(block.seeds)
-        with suppress(BrokenPipeError, ConnectionResetError):  # if it has died, its connection says so when it is read
+        with suppress(BrokenPipeError, ConnectionResetError):  # # a dead worker is detected on the next read
             self.connection.send((pickle.dumps(block.work), tuple(block.seeds)))
 
-    def answers(self) -> Iterator[tuple[int, WorkerAnswer]]:
-        """The seeds whose answers lie ready."""
+    def replies(self) -> Iterator[tuple[int, WorkerAnswer]]:
+        """Yield each seed whose reply has arrived, with the reply."""
         try:
             while self.seeds and self.connection.poll():
-                answer = self.connection.recv()
+                reply = self.connection.recv()
                 self._since = time.monotonic()
-                if isinstance(answer, WorkerAnswer):
-                    yield self.seeds.popleft(), answer
-                self.greeted = True
-        except (EOFError, OSError):  # nothing comes any more; an answer may be torn
-            self._is_cut_off = True
+                if isinstance(reply, WorkerAnswer):
+                    yield self.seeds.popleft(), reply
+                self.has_started = True
+        except (EOFError, OSError):  # # the connection is closed, possibly in the middle of a reply
+            self._is_disconnected = True
 
     def culprit(self) -> int | None:
-        """The seed that a worker was at when it ended; None when it was between two, or had answered."""
-        place = int.from_bytes(self.place, sys.byteorder) - 1
-        answered = len(self.block.seeds) - len(self.seeds)
-        return self.seeds[place - answered] if place >= answered else None
+        """Return the seed that was running when the worker died, or None if it was between seeds or had replied."""
+        index = int.from_bytes(self.position, sys.byteorder) - 1
+        finished = len(self.block.seeds) - len(self.seeds)
+        return self.seeds[index - finished] if index >= finished else None
 
     def waited_s(self) -> float:
-        """How long the seed that it is at has taken, or its start, before it has ever said a word."""
+        """Return the time spent on the current seed, or on startup if the worker has not sent a message yet."""
         return time.monotonic() - self._since if self.seeds else 0.0
 
-    def fate(self) -> str:
-        """How it ended, when it has."""
-        if self.process.poll() is None and not self._is_cut_off:
+    def exit_reason(self) -> str:
+        """Describe how the process exited, or return "" if it is still running."""
+        if self.process.poll() is None and not self._is_disconnected:
             return ""
         try:
             status = self.process.wait(ENDING_S)
@@ -125,23 +127,23 @@ class Worker:
             status = self.process.wait()
         if status == OUT_OF_MEMORY:
             return too_much(self.memory_max)
-        return f"killed its process ({_told(status)})"
+        return f"killed its process ({_format_status(status)})"
 
     def kill(self) -> None:
-        """End the process, whatever it does."""
+        """Kill the process and wait for it."""
         self.process.kill()
         self.process.wait()
 
     def close(self) -> None:
-        """End it, and all that is shared with it."""
+        """Kill the process, and release the connection and the shared memory."""
         self.kill()
         self.connection.close()
-        self.place.close()
+        self.position.close()
 
 
 @contextmanager
-def _uninterrupted() -> Iterator[None]:
-    """A process that starts here gets no interrupt, not even before it can say so; ours comes a moment later."""
+def _sigint_blocked() -> Iterator[None]:
+    """Block SIGINT, so that a child started here inherits the mask. The parent receives a pending signal afterward."""
     before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
@@ -149,39 +151,39 @@ def _uninterrupted() -> Iterator[None]:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def _told(status: int) -> str:
+def _format_status(status: int) -> str:
     return f"signal {signal.Signals(-status).name}" if status < 0 else f"exit status {status}"
 
 
-GLANCE_MS: Final = 250
-"""How often a worker looks anew whether its parent is there; while it looks, nobody else can close its connection."""
+PARENT_POLL_MS: Final = 250
+"""Timeout of each poll for the parent's exit. The connection cannot be closed while a poll is in progress."""
 
 
 def serve(descriptor: int, shared: int, memory_max: int) -> None:
-    """Work off blocks that come through that file descriptor, until it is closed; what a worker process does."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent gets it, too, and decides
-    Thread(target=_end_with, args=(descriptor,), name="upheld-parent", daemon=True).start()
-    bench = Bench()
-    with Connection(descriptor) as connection, mmap(shared, PLACE_BYTES) as place, memory_limited(memory_max):
+    """Run the worker's main loop: process blocks from the connection `descriptor` until it is closed."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # # the parent also receives it, and handles it
+    Thread(target=_exit_with_parent, args=(descriptor,), name="upheld-parent", daemon=True).start()
+    runner = Bench()
+    with Connection(descriptor) as connection, mmap(shared, POSITION_BYTES) as position, memory_limited(memory_max):
         try:
             connection.send("here")
             while True:
                 pickled, seeds = connection.recv()
                 for number, seed in enumerate(seeds, start=1):
-                    place[:] = number.to_bytes(PLACE_BYTES, sys.byteorder)
-                    answer = bench.work_off(pickled, seed)
-                    place[:] = bytes(PLACE_BYTES)
-                    connection.send(answer)
+                    position[:] = number.to_bytes(POSITION_BYTES, sys.byteorder)
+                    reply = runner.run(pickled, seed)
+                    position[:] = bytes(POSITION_BYTES)
+                    connection.send(reply)
         except (EOFError, BrokenPipeError, ConnectionResetError):
             return  # the parent is gone, or done
         except MemoryError:
             os._exit(OUT_OF_MEMORY)
 
 
-def _end_with(descriptor: int) -> None:
-    """End this process when nobody holds the other end any more, whatever a seed is doing."""
-    ends = select.poll()
-    ends.register(descriptor, 0)  # that it was closed is told in any case
-    while not ends.poll(GLANCE_MS):
+def _exit_with_parent(descriptor: int) -> None:
+    """Exit as soon as the parent closes its end of the connection, even in the middle of a seed."""
+    poller = select.poll()
+    poller.register(descriptor, 0)  # # a hangup is reported regardless of the event mask
+    while not poller.poll(PARENT_POLL_MS):
         pass
     os._exit(0)

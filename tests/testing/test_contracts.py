@@ -22,7 +22,7 @@ from upheld.impl.convergence.crdts.sets import GSet, OrSet, TwoPhaseSet
 from upheld.impl.node import MS, Context, Message, Node, NodeId, Outbox
 from upheld.specs.model import Call
 from upheld.specs.objects import MODELS, AppendList, Bank, CasRegister, GrowOnlyMap, OneValue, Register
-from upheld.testing.laws import check_crdt, check_engine, check_judge, check_model, check_node
+from upheld.testing.contracts import check_contract, check_crdt, check_executor, check_model, check_node
 from upheld.testing.strategies import built
 
 VALUES = st.integers(1, 3)
@@ -126,11 +126,11 @@ class Lenient(Register):
 @pytest.mark.parametrize(
     ("model", "complaint"),
     [
-        (Restless(), "asked twice for"),
+        (Restless(), "is not deterministic"),
         (Forgetful(), "is_pure"),
-        (Listing(), "no immutable JSON value"),
+        (Listing(), "not an immutable JSON value"),
         (InPlace(), "changed the state"),
-        (Stranger(), "none of its actions"),
+        (Stranger(), "not in its actions"),
         (Lenient(), "accepts"),
     ],
 )
@@ -145,7 +145,7 @@ RENAMING = {1: 2, 2: 1}
 
 
 def test_our_checker_decides_by_what_a_history_says() -> None:
-    check_judge(Linearizable(CasRegister()), CasRegister(), renaming=RENAMING)
+    check_contract(Linearizable(CasRegister()), CasRegister(), renaming=RENAMING)
 
 
 class Judging:
@@ -204,17 +204,17 @@ class Sloppy(Judging):
 @pytest.mark.parametrize(
     ("checker", "complaint"),
     [
-        (Moody(), "asked twice"),
-        (Partial(), "when processes have other names"),
-        (Superstitious(), "when values have other names"),
-        (Demanding(), "which changed nothing"),
-        (Sloppy(), "of its own counter-example"),
+        (Moody(), "repeating the check"),
+        (Partial(), "when processes are renamed"),
+        (Superstitious(), "when values are renamed"),
+        (Demanding(), "without the read-only operation"),
+        (Sloppy(), "own counterexample"),
     ],
     ids=lambda value: value.replace(" ", "-") if isinstance(value, str) else type(value).__name__,
 )
 def test_a_checker_that_decides_by_anything_else_is_caught(checker: Any, complaint: str) -> None:
     with pytest.raises(AssertionError, match=complaint):
-        check_judge(checker, Register(), renaming=RENAMING)
+        check_contract(checker, Register(), renaming=RENAMING)
 
 
 # --- replicated data types
@@ -266,7 +266,7 @@ def test_an_update_that_takes_something_back_is_caught() -> None:
 
 
 def test_the_engine_that_serves_keeps_the_law() -> None:
-    check_engine(Linearizable(CasRegister()), CasRegister())
+    check_executor(Linearizable(CasRegister()), CasRegister())
 
 
 class Credulous:
@@ -284,10 +284,10 @@ class Elsewhere:
         return Upheld(witness=Witness(history, [])) if isinstance(verdict, Upheld) else verdict
 
 
-@pytest.mark.parametrize(("engine", "complaint"), [(Credulous(), "refuted"), (Elsewhere(), "its witness is none")])
+@pytest.mark.parametrize(("engine", "complaint"), [(Credulous(), "refuted"), (Elsewhere(), "invalid witness")])
 def test_an_engine_that_is_wrong_is_caught(engine: Any, complaint: str) -> None:
     with pytest.raises(AssertionError, match=complaint):
-        check_engine(engine, Register())
+        check_executor(engine, Register())
 
 
 # --- nodes
@@ -395,12 +395,12 @@ class Inventive(Quiet):
 @pytest.mark.parametrize(
     ("factory", "complaint"),
     [
-        (Remembering, "has two outcomes"),
-        (Hoarding, "has two outcomes"),
+        (Remembering, "is not deterministic"),
+        (Hoarding, "is not deterministic"),
         (Bagging, r"Bag\.things can be changed in place"),
         (Rewriting, "was changed after"),
         (Peeking, "the disk is gone"),
-        (Inventive, "'leads' is noted with"),
+        (Inventive, "note 'leads' has the facts"),
     ],
 )
 def test_a_node_that_acts_is_caught(factory: Callable[[Context], Node], complaint: str) -> None:

@@ -1,0 +1,77 @@
+"""The contract test for state-based CRDTs: replicas that have seen the same updates must have the same state."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from copy import deepcopy
+from operator import eq
+from typing import Any, Final, TypeAlias, TypeVar
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from ...checkers.crdt.laws import merge_is_a_join, updates_inflate
+from ...checkers.verdict import Refuted
+from .properties import run_property
+
+__all__ = ["REPLICAS", "TRIES_MAX", "Stamp", "check_crdt"]
+
+__tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
+
+S = TypeVar("S")
+U = TypeVar("U")
+Stamp: TypeAlias = tuple[int, str]
+"""The id of an update: a globally increasing sequence number and the name of the replica that makes the update."""
+
+REPLICAS: Final = ("n1", "n2", "n3")
+TRIES_MAX: Final = 100
+
+
+def check_crdt(
+    initial: S,
+    update: Callable[[S, U, Stamp], S],
+    updates: st.SearchStrategy[U],
+    merge: Callable[[S, S], S],
+    *,
+    equal: Callable[[S, S], bool] = eq,
+) -> None:
+    """Assert that a state-based CRDT forms a join semilattice and that its updates are inflationary.
+
+    Three replicas apply updates and merge each other's states. On all states reached, `merge` must be idempotent,
+    commutative, associative and inflationary, and every update must move the state up in the lattice.
+
+        check_crdt(frozenset(), lambda state, element, stamp: state | {element}, st.sampled_from("ab"), frozenset.union)
+
+    Args:
+        initial: The initial state of every replica.
+        update: Takes a state, an update and its `Stamp`, and returns the new state. It may mutate the state, which is a
+            copy.
+        updates: A strategy for the updates.
+        merge: Returns the merge of two states. It may mutate them, as they are copies.
+        equal: Returns whether two states are equal.
+
+    Raises:
+        AssertionError: A property is violated.
+    """
+    indices = st.integers(0, len(REPLICAS) - 1)
+
+    @given(st.lists(st.tuples(indices, indices, updates), max_size=8))
+    def converges(steps: Sequence[tuple[int, int, U]]) -> None:
+        current: list[S] = [initial] * len(REPLICAS)
+        states, changes = [initial], []
+        for number, (at, source, operation) in enumerate(steps, 1):
+            before = current[at]
+            if source == at:
+                current[at] = update(deepcopy(before), operation, (number, REPLICAS[at]))
+                changes.append((before, current[at]))
+            else:
+                current[at] = merge(deepcopy(before), deepcopy(current[source]))
+            states.append(current[at])
+        _require(merge_is_a_join(states, merge, equal=equal, tries_max=TRIES_MAX))
+        _require(updates_inflate(changes, merge, equal=equal, tries_max=TRIES_MAX))
+
+    run_property(converges)
+
+
+def _require(verdict: Any) -> None:
+    assert not isinstance(verdict, Refuted), str(verdict.anomaly)
