@@ -13,16 +13,16 @@ from functools import partial
 from typing import Final, Literal
 
 from .engines import Done, Job
-from .guide import UNGUIDED, Guide
+from .guide import UNGUIDED, GuidedSearch
 from .minimising import Minimal
-from .run_group import Judged, RunGroup, RunResult
+from .run_group import RunGroup, RunResult, VerdictSummary
 from .variation import Variation
 
 ROUND_MIN: Final = 8
 ROUND_MAX: Final = 64
 """Bounds on the number of seeds in a round. Within them, each round is as large as all earlier rounds together."""
 
-FIRES_WITHIN: Final = 2
+FAULT_WAIT_FACTOR: Final = 2
 """Stop waiting for a fault kind after this many seeds per required run; it evidently does not apply to the system."""
 
 SERIES_MAX: Final = 40
@@ -57,7 +57,7 @@ class ClaimTally:
     series: list[tuple[str, int]] = field(default_factory=list)
     took_ns: list[int] = field(default_factory=list)
 
-    def add(self, seed: int, summary: Judged, result: RunResult) -> None:
+    def add(self, seed: int, summary: VerdictSummary, result: RunResult) -> None:
         """Count one run. A refutation counts even if the run completed too few operations."""
         is_vacuous = summary.word == "upheld" and bool(result.lacking or not summary.at_risk)
         if len(self.series) < SERIES_MAX:
@@ -128,7 +128,7 @@ class Campaign:
         self.fired: Counter[str] = Counter()
         self.findings: Counter[str] = Counter()
         self.unproven: Counter[str] = Counter()
-        self.guide = Guide()
+        self.guide = GuidedSearch()
         self._until = until
         self._kinds = () if until == "failed" else group.kinds
         self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
@@ -173,7 +173,7 @@ class Campaign:
         seeds = self.seeds[self._submitted : self._submitted + size]
         self._submitted += len(seeds)
         if self.group.is_guided and self.group.kinds:
-            self.group = replace(self.group, varied=self._failed_variations() | self.guide.varied(seeds))
+            self.group = replace(self.group, varied=self._failed_variations() | self.guide.choose_variations(seeds))
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
     def take(self, done: Done) -> Iterator[tuple[str, str]]:
@@ -199,11 +199,11 @@ class Campaign:
         self.first_digest = self.first_digest or result.digest
         self.fired.update(result.fired)
         if result.course:
-            self.guide.take(result.course)
+            self.guide.add(result.course)
         self.findings.update(result.findings)
         self.unproven.update([result.lacking] if result.lacking else [])
         for claim in self.open_claims:
-            summary = Judged("undecided", reason=lost) if lost else result.judged.get(claim)
+            summary = VerdictSummary("undecided", reason=lost) if lost else result.judged.get(claim)
             if summary is None:
                 continue
             is_new_failure = summary.word == "refuted" and summary.kind not in self.tallies[claim].failures
@@ -212,7 +212,7 @@ class Campaign:
                 yield claim, summary.kind
 
     def _is_complete(self) -> bool:
-        awaits_faults = bool(self.open_claims and self.quiet_kinds) and self.taken < FIRES_WITHIN * self.needed
+        awaits_faults = bool(self.open_claims and self.quiet_kinds) and self.taken < FAULT_WAIT_FACTOR * self.needed
         return not awaits_faults and all(map(self._has_enough, self.open_claims))
 
     def _has_enough(self, claim: str) -> bool:

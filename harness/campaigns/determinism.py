@@ -47,7 +47,7 @@ OTHER_ENVIRONMENT: Final[Mapping[str, str]] = {
 """Environment variables that imitate a different user on a different machine."""
 
 
-class Account(msgspec.Struct, frozen=True):
+class RunSnapshot(msgspec.Struct, frozen=True):
     """The parts of a run that must be identical in every run of its plan.
 
     Attributes:
@@ -112,12 +112,12 @@ def check_determinism(plan: Plan, system_reference: str) -> Run:
                 )
             else:
                 reason += ", and so do fresh processes (check for datetime.now(), id() or object hashes)"
-            raise NondeterministicRun(_subject(plan), f"{reason}. {difference(first, repeat)}")
+            raise NondeterministicRun(_subject(plan), f"{reason}. {describe_difference(first, repeat)}")
     if first != fresh:
         raise NondeterministicRun(
             _subject(plan),
             "the run differs in a fresh process with another hash seed and user (check for iteration over a set of "
-            f"strings, hash(), environment variables or module state). {difference(first, fresh)}",
+            f"strings, hash(), environment variables or module state). {describe_difference(first, fresh)}",
         )
     return run
 
@@ -131,13 +131,13 @@ def _other_hash_seeds() -> list[str]:
     return [seed for seed in HASH_SEEDS if seed != os.environ.get("PYTHONHASHSEED")]
 
 
-def _run_repeatedly(plan: Plan, system: System) -> tuple[Run, Account, Account, Account]:
+def _run_repeatedly(plan: Plan, system: System) -> tuple[Run, RunSnapshot, RunSnapshot, RunSnapshot]:
     """Return the first run, its snapshot, and the snapshots of a repeat before and after garbage collection."""
     with collector_paused():
         run = run_plan(plan, system, trace="full")
-        first, second = account_of(run), account_of(run_plan(plan, system, trace="full"))
+        first, second = take_snapshot(run), take_snapshot(run_plan(plan, system, trace="full"))
         gc.collect()
-        return run, first, second, account_of(run_plan(plan, system, trace="full"))
+        return run, first, second, take_snapshot(run_plan(plan, system, trace="full"))
 
 
 def load_system(reference: str) -> System:
@@ -156,9 +156,9 @@ def load_system(reference: str) -> System:
     return found
 
 
-def account_of(run: Run) -> Account:
+def take_snapshot(run: Run) -> RunSnapshot:
     """Return the snapshot of a run that has a full trace."""
-    return Account(
+    return RunSnapshot(
         digest=run.digest,
         order=run.order.tobytes(),
         trace=tuple((note.time, str(note)) for note in run.evidence.trace),
@@ -172,7 +172,7 @@ def _format_event(event: Event) -> str:
     return f"process {event.process} {event.kind} {event.action}{key}{value}"
 
 
-def difference(first: Account, second: Account) -> str:
+def describe_difference(first: RunSnapshot, second: RunSnapshot) -> str:
     """Describe the earliest difference in trace or history or, if both match, in the order of simulator events."""
     differences = [
         found
@@ -210,9 +210,9 @@ def _events(order: bytes) -> Timeline:
 # # --- fresh process
 
 
-def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> Account:
+def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> RunSnapshot:
     output = _from_fresh_process([(plan, system_reference)], hash_seed, "account")
-    return msgspec.msgpack.decode(output, type=Account)
+    return msgspec.msgpack.decode(output, type=RunSnapshot)
 
 
 def _from_fresh_process(cases: Sequence[Trial], hash_seed: str, request: Literal["digests", "account"]) -> bytes:
@@ -242,7 +242,7 @@ def main() -> None:
         plans = map(parse_plan, msgspec.msgpack.decode(sys.stdin.buffer.read(), type=list[bytes]))
         cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
         result: Any = (
-            account_of(run_plan(*cases[0], trace="full"))
+            take_snapshot(run_plan(*cases[0], trace="full"))
             if request == "account"
             else [run_plan(plan, system).digest for plan, system in cases]
         )

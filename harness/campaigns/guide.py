@@ -10,20 +10,20 @@ from typing import Final, NamedTuple
 from ..faults.aiming import Moment
 from ..plan import Fault
 from ..randomness import SeededRng, stream
-from .course import Course
+from .coverage import RunCoverage
 from .variation import Variation
 
 UNGUIDED: Final = 4
 """Number of unguided runs before the first variation."""
 
-FRESH_AT_FIRST: Final = 4
-FRESH: Final = 2
+FIRST_FRESH_INTERVAL: Final = 4
+FRESH_INTERVAL: Final = 2
 """One in this many plans is generated from scratch, in the first round with variations and in later rounds.
 
 Only fresh plans introduce new clusters, settings and operations, and they find bugs that targeted faults miss.
 """
 
-WHOLE: Final = 1 << 40
+WEIGHT_SCALE: Final = 1 << 40
 """Fixed-point scale of the weights. Integer weights make the choices identical on every machine."""
 
 
@@ -41,7 +41,7 @@ class RunPrefix(NamedTuple):
     moment: Moment
 
 
-class Guide:
+class GuidedSearch:
     """Chooses which runs to vary. It must receive runs in seed order, so that its choices do not depend on the executor.
 
     Attributes:
@@ -54,7 +54,7 @@ class Guide:
         self._steps: Counter[str] = Counter()
         self._varied: Counter[int] = Counter()
 
-    def take(self, coverage: Course) -> None:
+    def add(self, coverage: RunCoverage) -> None:
         """Count the states of a run, and remember the highest-scoring prefix for each action and state."""
         self.visits.update(coverage.states)
         self._steps.update(coverage.steps)
@@ -63,9 +63,9 @@ class Guide:
             if each.state not in prefixes or prefix.score > prefixes[each.state].score:
                 prefixes[each.state] = prefix
 
-    def varied(self, seeds: Sequence[int]) -> dict[int, Variation]:
+    def choose_variations(self, seeds: Sequence[int]) -> dict[int, Variation]:
         """Return the variations that replace some of the seeds of a round."""
-        fresh_interval = FRESH if self._varied else FRESH_AT_FIRST
+        fresh_interval = FRESH_INTERVAL if self._varied else FIRST_FRESH_INTERVAL
         return {
             seed: self._variation(seed)
             for position, seed in enumerate(seeds, 1)
@@ -90,7 +90,7 @@ class Guide:
         return 1 + prefix.score**2 // (self.visits[state] * (1 + self._varied[prefix.seed]))
 
 
-def _prefix(coverage: Course, moment: Moment) -> RunPrefix:
+def _prefix(coverage: RunCoverage, moment: Moment) -> RunPrefix:
     faults = tuple(each for each in coverage.faults if each[0] <= moment.at_ns)
-    remaining = WHOLE * (coverage.heal_ns - moment.at_ns) // coverage.heal_ns
+    remaining = WEIGHT_SCALE * (coverage.heal_ns - moment.at_ns) // coverage.heal_ns
     return RunPrefix(remaining // (max(3, coverage.nodes) ** 2 * (1 + len(faults))), coverage.seed, faults, moment)

@@ -49,7 +49,7 @@ def as_found(group: RunGroup, claim: str, kind: str, store: Store | None, seed: 
         NondeterministicRun: The plan does not fail again.
     """
     reproduce, plan = _reproduction(group, claim, kind), group.plan(seed)
-    failure = reproduce.first(plan)
+    failure = reproduce.reproduce_original(plan)
     return _save(reproduce, Shrunk(failure.plan, failure.run, 0), plan.seed, store)
 
 
@@ -64,7 +64,7 @@ def minimise(
         NondeterministicRun: The plan does not fail again.
     """
     reproduce, plan = _reproduction(group, claim, kind), group.plan(seed)
-    return _save(reproduce, reproduce.smallest(plan, until=until), plan.seed, store)
+    return _save(reproduce, reproduce.minimize(plan, until=until), plan.seed, store)
 
 
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
@@ -115,10 +115,10 @@ class Reproduction:
     def __call__(self, plan: Plan) -> Failure | None:
         """Run a plan and return its failure, or None if it does not fail in the same way."""
         run = self.group.run(plan)
-        verdict = self.group.judge_alone(self.asked, run)
+        verdict = self.group.check_without_baseline(self.asked, run)
         if not isinstance(verdict, Refuted) or verdict.anomaly.kind != self.kind:
             return None
-        if isinstance(self.group.unbroken(self.asked, plan), Refuted):
+        if isinstance(self.group.check_baseline(self.asked, plan), Refuted):
             return None
         retrace = partial(run_plan, plan, self.group.system, trace="full")
         return Failure(run, shown_at(verdict, run), retrace=retrace, basis=self.basis)
@@ -132,7 +132,7 @@ class Reproduction:
         stored = failure.plan.expect
         return Expectation(digest=stored.digest, anomaly=stored.anomaly) == self.expected(failure.run)
 
-    def first(self, plan: Plan) -> Failure:
+    def reproduce_original(self, plan: Plan) -> Failure:
         """Reproduce the original failure of a plan, extending the run if necessary.
 
         Raises:
@@ -144,13 +144,13 @@ class Reproduction:
             raise NondeterministicRun(plan.system, message)
         return failure
 
-    def smallest(self, plan: Plan, *, until: float | None = None) -> Shrunk:
+    def minimize(self, plan: Plan, *, until: float | None = None) -> Shrunk:
         """Return the smallest plan found that fails in the same way. An already shrunk plan is returned unchanged.
 
         Raises:
             NondeterministicRun: The plan does not fail again.
         """
-        failure = self.first(plan)
+        failure = self.reproduce_original(plan)
         if failure.plan == plan and self.is_expected(failure):
             return Shrunk(plan, failure.run, 1)
         return shrink(*self.for_smaller(failure, plan), until=until)

@@ -22,7 +22,7 @@ from ..shrinking.edits import prolonged, without_kinds
 from ..simulator.run import Run, run_plan
 from ..swarm import generate_plan, kinds_within
 from ..system import System
-from .course import Course, course_of
+from .coverage import RunCoverage, measure_coverage
 from .store import Store
 from .variation import Variation
 
@@ -54,7 +54,7 @@ Load: TypeAlias = Callable[[], tuple[System, tuple[Property, ...]]]
 """A picklable function that loads a system and its properties."""
 
 
-class Judged(msgspec.Struct, frozen=True, omit_defaults=True):
+class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
     """A summary of the verdict for one claim on one run.
 
     Attributes:
@@ -87,11 +87,11 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     digest: str = ""
     operations: int = 0
-    judged: dict[str, Judged] = {}
+    judged: dict[str, VerdictSummary] = {}
     fired: dict[str, int] = {}
     lacking: str = ""
     findings: tuple[str, ...] = ()
-    course: Course | None = None
+    course: RunCoverage | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -210,13 +210,13 @@ class RunGroup:
             fired=dict(run.fired),
             lacking=self._describe_shortfall(run),
             findings=run.findings,
-            course=course_of(run, self.states(run.evidence)) if self.states else None,
+            course=measure_coverage(run, self.states(run.evidence)) if self.states else None,
         )
 
-    def _summarize(self, prop: Property, run: Run) -> Judged:
+    def _summarize(self, prop: Property, run: Run) -> VerdictSummary:
         at_risk = 1 if prop.antecedent is None else prop.antecedent(run.evidence)
         _, verdict = self.decide(prop, run)
-        return Judged(
+        return VerdictSummary(
             word=word(verdict),
             kind=verdict.anomaly.kind if isinstance(verdict, Refuted) else "",
             reason=verdict.reason if isinstance(verdict, Undecided) else "",
@@ -249,18 +249,18 @@ class RunGroup:
 
     def judge(self, prop: Property, run: Run) -> Verdict:
         """Check a run. A refutation becomes undecided if it also occurs without the blamed faults or without the mutants."""
-        verdict = self.judge_alone(prop, run)
-        if isinstance(verdict, Refuted) and isinstance(self.unbroken(prop, run.plan), Refuted):
+        verdict = self.check_without_baseline(prop, run)
+        if isinstance(verdict, Refuted) and isinstance(self.check_baseline(prop, run.plan), Refuted):
             return _downgrade(verdict, run.plan.mutants, "refutes")
         return verdict
 
-    def unbroken(self, prop: Property, plan: Plan) -> Verdict | None:
+    def check_baseline(self, prop: Property, plan: Plan) -> Verdict | None:
         """Return the verdict for the plan without its mutants, or None if it has none or the claim is a `sometimes` claim."""
         if not plan.mutants or prop.is_sometimes:
             return None
-        return self.judge_alone(prop, self.run(replace(plan, mutants=())))
+        return self.check_without_baseline(prop, self.run(replace(plan, mutants=())))
 
-    def judge_alone(self, prop: Property, run: Run) -> Verdict:
+    def check_without_baseline(self, prop: Property, run: Run) -> Verdict:
         """Check a run without comparing it to the unmutated system."""
         verdict = prop.judge(run.evidence)
         if isinstance(verdict, Refuted) and prop.blames:

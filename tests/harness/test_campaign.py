@@ -10,13 +10,13 @@ import pytest
 from upheld.checkers.verdict import Upheld
 from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.engines import Done
-from upheld.harness.campaigns.run_group import Judged, Property, RunGroup, RunResult
+from upheld.harness.campaigns.run_group import Property, RunGroup, RunResult, VerdictSummary
 
 toys = import_module("toys")
 
 
 def run(seed: int, word: str = "upheld", *, kind: str = "", at_risk: int = 1, lacking: str = "") -> Done:
-    judged = Judged(word, kind=kind, reason="out of steps" if word == "undecided" else "", at_risk=at_risk)
+    judged = VerdictSummary(word, kind=kind, reason="out of steps" if word == "undecided" else "", at_risk=at_risk)
     return Done("key", seed, RunResult(operations=5, judged={"a": judged}, fired={"crash": seed}, lacking=lacking))
 
 

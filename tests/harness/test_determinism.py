@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.campaigns.determinism import check_determinism, difference, load_system
+from upheld.harness.campaigns.determinism import check_determinism, describe_difference, load_system
 from upheld.harness.plan import PlannedOperation, write_plan
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -134,8 +134,8 @@ def test_files_of_one_name_in_two_folders_are_two_modules(tmp_path: Path) -> Non
 def test_runs_that_differ_only_in_the_order_of_events_are_told_apart_by_it() -> None:
     from msgspec.structs import replace
 
-    from upheld.harness.campaigns.determinism import account_of
+    from upheld.harness.campaigns.determinism import take_snapshot
 
-    account = account_of(run_plan(PLAN, COUNTERS, trace="full"))
+    account = take_snapshot(run_plan(PLAN, COUNTERS, trace="full"))
     shorter = replace(account, order=account.order[:-16])
-    assert "nothing more in the other" in difference(account, shorter)
+    assert "nothing more in the other" in describe_difference(account, shorter)

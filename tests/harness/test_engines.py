@@ -239,7 +239,7 @@ def test_the_seed_that_hangs_is_named_and_no_other_is_lost(works: ModuleType) ->
 
 def test_work_that_takes_longer_than_a_run_is_waited_for(works: ModuleType) -> None:
     with started(Local(1, hang_s=0.4)) as engine:
-        engine.submit(Job("long", partial(works.sleep, 0.8), (7,), patience=100))
+        engine.submit(Job("long", partial(works.sleep, 0.8), (7,), timeout_factor=100))
         assert by_seed(list(engine.completed())) == {("long", 7): 7}
 
 

@@ -13,9 +13,9 @@ from .inline import Inline
 from .local import Local
 from .work import MEMORY_MAX
 
-__all__ = ["ENGINES", "MEMORY_MAX", "Done", "Engine", "Inline", "Job", "Local", "NoWorkers", "engine"]
+__all__ = ["EXECUTORS", "MEMORY_MAX", "Done", "Engine", "Inline", "Job", "Local", "NoWorkers", "engine"]
 
-ENGINES = ("inline", "local", "dask")
+EXECUTORS = ("inline", "local", "dask")
 
 
 def engine(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, scheduler: str | None = None) -> Engine:
@@ -43,4 +43,4 @@ def engine(name: str, *, jobs: int, memory_max: int = MEMORY_MAX, scheduler: str
             from .dask import Dask  # noqa: PLC0415  # optional, and slow to import
 
             return Dask(jobs, scheduler=scheduler, memory_max=memory_max)
-    raise no_such("executor", name, ENGINES)
+    raise no_such("executor", name, EXECUTORS)

@@ -35,7 +35,7 @@ class Backlog:
         """Drop the job with this key, or all jobs if `key` is None."""
         self._jobs = deque(job for job in self._jobs if key is not None and job.key != key)
 
-    def learn(self, key: str, took_s: float) -> None:
+    def record_duration(self, key: str, took_s: float) -> None:
         """Update a job's estimated time per seed."""
         before = self._seed_s.get(key, took_s)
         self._seed_s[key] = SMOOTHING * before + (1 - SMOOTHING) * took_s

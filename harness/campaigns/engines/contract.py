@@ -27,7 +27,7 @@ class Job:
     key: str
     work: Callable[[int], Any]
     seeds: Sequence[int]
-    patience: int = 1
+    timeout_factor: int = 1
 
 
 @dataclass(frozen=True)

@@ -23,7 +23,15 @@ from typing import Any, Final
 from ....histories.errors import UsageError
 from .backlog import Backlog
 from .contract import Done, Job, NoWorkers
-from .work import HANG_S, MEMORY_MAX, SINGLE_THREADED, Bench, WorkerAnswer, memory_limited, too_much
+from .work import (
+    HANG_TIMEOUT_S,
+    MEMORY_MAX,
+    SINGLE_THREADED,
+    SeedRunner,
+    WorkerReply,
+    memory_limited,
+    out_of_memory_reason,
+)
 
 try:
     import dask
@@ -65,7 +73,7 @@ class Dask:
         *,
         scheduler: str | None = None,
         memory_max: int = MEMORY_MAX,
-        hang_s: float = HANG_S,
+        hang_s: float = HANG_TIMEOUT_S,
         no_worker_s: float = NO_WORKER_TIMEOUT_S,
     ) -> None:
         """Use the cluster at the address `scheduler`, or start a local one with `jobs` processes if it is None."""
@@ -124,7 +132,7 @@ class Dask:
         return bool(self._in_flight)
 
     def _send(self, block: Job) -> None:
-        limits = (self._memory_max, block.patience * self._hang_s)
+        limits = (self._memory_max, block.timeout_factor * self._hang_s)
         future = self._client.submit(run_block, pickle.dumps(block.work), tuple(block.seeds), *limits, pure=False)
         self._in_flight[future] = block
 
@@ -175,7 +183,7 @@ class Dask:
             case _:  # # lost with its worker: the scheduler reruns it on another one
                 self._in_flight[future] = block
 
-    def _unpack(self, block: Job, replies: Sequence[WorkerAnswer | str]) -> Iterator[Done]:
+    def _unpack(self, block: Job, replies: Sequence[WorkerReply | str]) -> Iterator[Done]:
         """Yield the result of each seed in a block. A string reply is the reason why the seed was lost."""
         for seed, reply in zip(block.seeds, replies, strict=False):
             if isinstance(reply, str):
@@ -191,7 +199,7 @@ class Dask:
             self._suspects.extendleft(replace(block, seeds=seeds) for seeds in reversed(halves))
         elif self._is_isolating:
             (seed,) = block.seeds
-            reason = f"ended every worker that it was given (it crashes, or takes more than {block.patience * self._hang_s:g} s)"
+            reason = f"ended every worker that it was given (it crashes, or takes more than {block.timeout_factor * self._hang_s:g} s)"
             yield Done(block.key, seed, None, lost=f"seed {seed} {reason}")
         else:
             self._suspects.appendleft(block)
@@ -252,17 +260,17 @@ def dask_setup(_: Any) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
-RUNNER: Final = Bench()
+RUNNER: Final = SeedRunner()
 SIMULATION_LOCK: Final = Lock()
 """Limits a process to one simulation at a time, however many threads the cluster gives it."""
 
 
-def run_block(work: bytes, seeds: Sequence[int], memory_max: int, hang_s: float) -> list[WorkerAnswer | str]:
+def run_block(work: bytes, seeds: Sequence[int], memory_max: int, hang_s: float) -> list[WorkerReply | str]:
     """Run seeds up to the first error and return the replies. A string reply is the reason why the seed was lost.
 
     A seed that hangs terminates this process, because nothing else can stop it.
     """
-    replies: list[WorkerAnswer | str] = []
+    replies: list[WorkerReply | str] = []
     with (
         SIMULATION_LOCK,
         memory_limited(memory_max),
@@ -273,7 +281,7 @@ def run_block(work: bytes, seeds: Sequence[int], memory_max: int, hang_s: float)
             try:
                 replies.append(reply := RUNNER.run(work, seed))
             except MemoryError:
-                replies.append(too_much(memory_max))
+                replies.append(out_of_memory_reason(memory_max))
                 continue
             finally:
                 faulthandler.cancel_dump_traceback_later()

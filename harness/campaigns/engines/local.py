@@ -10,7 +10,7 @@ from typing import Final
 
 from .backlog import Backlog
 from .contract import Done, Job
-from .work import HANG_S, MEMORY_MAX
+from .work import HANG_TIMEOUT_S, MEMORY_MAX
 from .worker import Worker
 
 BLOCK_S: Final = 0.5
@@ -31,7 +31,7 @@ class Local:
     worker, so it is not blamed for state left by an earlier seed or for an external signal.
     """
 
-    def __init__(self, jobs: int, *, hang_s: float = HANG_S, memory_max: int = MEMORY_MAX) -> None:
+    def __init__(self, jobs: int, *, hang_s: float = HANG_TIMEOUT_S, memory_max: int = MEMORY_MAX) -> None:
         """Use up to `jobs` workers, each limited to `memory_max` bytes of data."""
         self._jobs, self._hang_s, self._memory_max = jobs, hang_s, memory_max
         self._backlog = Backlog(block_s=BLOCK_S, block_max=BLOCK_MAX)
@@ -49,7 +49,7 @@ class Local:
             wait([worker.connection for worker in self._workers if worker.seeds], timeout=1.0)
             for worker in [worker for worker in self._workers if worker.seeds]:
                 yield from self._collect(worker)
-                limit_s = worker.block.patience * self._hang_s if worker.has_started else START_TIMEOUT_S
+                limit_s = worker.block.timeout_factor * self._hang_s if worker.has_started else START_TIMEOUT_S
                 if worker.waited_s() > limit_s:
                     worker.kill()
                     yield from self._replace(worker, f"hung for more than {limit_s:g} s", is_certain=True)

@@ -18,7 +18,7 @@ from .contract import Done
 MEMORY_MAX: Final = 4 << 30
 """Default data size limit of a worker in bytes, far more than a run should need."""
 
-HANG_S: Final = 120.0
+HANG_TIMEOUT_S: Final = 120.0
 """Time after which a seed is considered hung."""
 
 SINGLE_THREADED: Final = dict.fromkeys(("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "RAYON_NUM_THREADS"), "1")
@@ -26,7 +26,7 @@ SINGLE_THREADED: Final = dict.fromkeys(("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS
 
 
 @dataclass(frozen=True)
-class WorkerAnswer:
+class WorkerReply:
     """A worker's reply for one seed.
 
     Attributes:
@@ -50,17 +50,17 @@ class WorkerAnswer:
         if self.error is not None:
             self.error.add_note(f"while working on seed {seed} of {key}\n{self.traceback}")
             raise self.error
-        backlog.learn(key, self.took_s)
+        backlog.record_duration(key, self.took_s)
         return Done(key, seed, self.result)
 
 
-class Bench:
+class SeedRunner:
     """Runs seeds in a worker, caching each job's unpickled function."""
 
     def __init__(self) -> None:
         self._functions: dict[bytes, Callable[[int], Any]] = {}
 
-    def run(self, pickled: bytes, seed: int) -> WorkerAnswer:
+    def run(self, pickled: bytes, seed: int) -> WorkerReply:
         """Apply the pickled function to a seed.
 
         Raises:
@@ -74,10 +74,10 @@ class Bench:
         except MemoryError:
             raise
         except Exception as error:  # noqa: BLE001  # it is raised again in the parent
-            return WorkerAnswer(error=_make_picklable(error), traceback=traceback.format_exc())
+            return WorkerReply(error=_make_picklable(error), traceback=traceback.format_exc())
         if not is_cached:
             gc.freeze()  # # objects created by imports are never garbage
-        return WorkerAnswer(result, time.perf_counter() - start)
+        return WorkerReply(result, time.perf_counter() - start)
 
 
 def _make_picklable(error: Exception) -> Exception:
@@ -101,6 +101,6 @@ def memory_limited(memory_max: int) -> Iterator[None]:
         resource.setrlimit(resource.RLIMIT_DATA, (soft, hard))
 
 
-def too_much(memory_max: int) -> str:
+def out_of_memory_reason(memory_max: int) -> str:
     """Return the reason to report for a seed that exceeded the memory limit."""
     return f"needed more than {memory_max >> 20:,} MB of memory"

@@ -25,7 +25,7 @@ from threading import Thread
 from typing import Final
 
 from .contract import Job
-from .work import SINGLE_THREADED, Bench, WorkerAnswer, memory_limited, too_much
+from .work import SINGLE_THREADED, SeedRunner, WorkerReply, memory_limited, out_of_memory_reason
 
 STANDARD_ERROR: Final = 2
 """The file descriptor for a worker's standard output, which must not mix with ours."""
@@ -94,13 +94,13 @@ class Worker:
         with suppress(BrokenPipeError, ConnectionResetError):  # # a dead worker is detected on the next read
             self.connection.send((pickle.dumps(block.work), tuple(block.seeds)))
 
-    def replies(self) -> Iterator[tuple[int, WorkerAnswer]]:
+    def replies(self) -> Iterator[tuple[int, WorkerReply]]:
         """Yield each seed whose reply has arrived, with the reply."""
         try:
             while self.seeds and self.connection.poll():
                 reply = self.connection.recv()
                 self._since = time.monotonic()
-                if isinstance(reply, WorkerAnswer):
+                if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
                 self.has_started = True
         except (EOFError, OSError):  # # the connection is closed, possibly in the middle of a reply
@@ -126,7 +126,7 @@ class Worker:
             self.process.kill()
             status = self.process.wait()
         if status == OUT_OF_MEMORY:
-            return too_much(self.memory_max)
+            return out_of_memory_reason(self.memory_max)
         return f"killed its process ({_format_status(status)})"
 
     def kill(self) -> None:
@@ -163,7 +163,7 @@ def serve(descriptor: int, shared: int, memory_max: int) -> None:
     """Run the worker's main loop: process blocks from the connection `descriptor` until it is closed."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # # the parent also receives it, and handles it
     Thread(target=_exit_with_parent, args=(descriptor,), name="upheld-parent", daemon=True).start()
-    runner = Bench()
+    runner = SeedRunner()
     with Connection(descriptor) as connection, mmap(shared, POSITION_BYTES) as position, memory_limited(memory_max):
         try:
             connection.send("here")

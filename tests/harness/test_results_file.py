@@ -12,7 +12,7 @@ import pytest
 
 from upheld.harness.campaigns.engines import Done
 from upheld.harness.campaigns.journal import Line, open_journal
-from upheld.harness.campaigns.run_group import Judged, RunResult
+from upheld.harness.campaigns.run_group import RunResult, VerdictSummary
 from upheld.histories.errors import UsageError
 
 SEEDS = range(10, 14)
@@ -20,7 +20,7 @@ CAMPAIGN = {"seed": 10, "runs": 4, "groups": [{"profile": "storm", "claims": ["a
 HEARD = RunResult(
     digest="d1",
     operations=5,
-    judged={"b": Judged("upheld", at_risk=3), "a": Judged("refuted", kind="x")},
+    judged={"b": VerdictSummary("upheld", at_risk=3), "a": VerdictSummary("refuted", kind="x")},
     fired={"loss": 2, "crash": 1},
 )
 RUNS = [

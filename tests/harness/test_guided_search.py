@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 import msgspec
 import pytest
 
-from upheld.harness.campaigns.course import Course, StepTaken
-from upheld.harness.campaigns.guide import Guide
+from upheld.harness.campaigns.coverage import RunCoverage, StepTaken
+from upheld.harness.campaigns.guide import GuidedSearch
 from upheld.harness.campaigns.variation import Variation
 from upheld.harness.faults import FAULTS
 from upheld.harness.faults.aiming import Moment
@@ -26,9 +26,9 @@ LEAD = Moment(at_ns=SECOND, node="n3", note="leads", k=1, k_of_all=1)
 # --- which moments
 
 
-def course(seed: int, *taken: StepTaken, faults: int = 0, **steps: int) -> Course:
+def course(seed: int, *taken: StepTaken, faults: int = 0, **steps: int) -> RunCoverage:
     """Of a run that had so many faults at its beginning, and took these steps so often, others once."""
-    return Course(
+    return RunCoverage(
         seed=seed,
         nodes=3,
         heal_ns=HEAL_NS,
@@ -39,11 +39,11 @@ def course(seed: int, *taken: StepTaken, faults: int = 0, **steps: int) -> Cours
     )
 
 
-def chosen(*courses: Course, seeds: int = 40) -> dict[int, Variation]:
-    guide = Guide()
+def chosen(*courses: RunCoverage, seeds: int = 40) -> dict[int, Variation]:
+    guide = GuidedSearch()
     for each in courses:
-        guide.take(each)
-    return guide.varied(range(100, 100 + seeds))
+        guide.add(each)
+    return guide.choose_variations(range(100, 100 + seeds))
 
 
 def test_nothing_is_varied_until_a_run_has_taken_a_step_before_the_heal() -> None:
@@ -51,10 +51,10 @@ def test_nothing_is_varied_until_a_run_has_taken_a_step_before_the_heal() -> Non
 
 
 def test_every_fourth_seed_keeps_its_own_plan_at_first_and_later_every_other_one() -> None:
-    guide = Guide()
-    guide.take(course(0, StepTaken("vote", "a", VOTE)))
-    assert list(guide.varied(range(1, 9))) == [1, 2, 3, 5, 6, 7]
-    assert list(guide.varied(range(9, 17))) == [9, 11, 13, 15]
+    guide = GuidedSearch()
+    guide.add(course(0, StepTaken("vote", "a", VOTE)))
+    assert list(guide.choose_variations(range(1, 9))) == [1, 2, 3, 5, 6, 7]
+    assert list(guide.choose_variations(range(9, 17))) == [9, 11, 13, 15]
 
 
 def test_a_state_that_few_runs_came_through_is_chosen_more_often() -> None:

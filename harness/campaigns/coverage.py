@@ -22,7 +22,7 @@ class StepTaken(msgspec.Struct, frozen=True):
     moment: Moment
 
 
-class Course(msgspec.Struct, frozen=True, kw_only=True):
+class RunCoverage(msgspec.Struct, frozen=True, kw_only=True):
     """The coverage of one run, as input for the coverage-guided search.
 
     Attributes:
@@ -42,7 +42,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
     taken: tuple[StepTaken, ...]
 
 
-def course_of(run: Run, arrivals: Sequence[Arrival]) -> Course:
+def measure_coverage(run: Run, arrivals: Sequence[Arrival]) -> RunCoverage:
     """Return the coverage of a run. Each arrival refers to a note by its index in the run's trace."""
     plan, indices = run.plan, {each.place for each in arrivals}
     note_counts: Counter[tuple[str, str]] = Counter()
@@ -57,7 +57,7 @@ def course_of(run: Run, arrivals: Sequence[Arrival]) -> Course:
     steps: Counter[str] = Counter()
     for each in arrivals:
         steps[each.step] += each.times
-    return Course(
+    return RunCoverage(
         seed=plan.seed,
         nodes=plan.nodes,
         heal_ns=plan.phases.heal_ns,
