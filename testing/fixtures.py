@@ -140,8 +140,7 @@ class CheckHistory:
         Args:
             history: A history, a simulated run, a recorder, or the path of a history file.
             model: A model or the name of a built-in one. Default: the model in the history's header, or else one
-                inferred
-                from its actions.
+                inferred from its actions.
             consistency: Comma-separated ids or families of consistency models.
             by: A checker to use instead of those of the consistency models.
         """

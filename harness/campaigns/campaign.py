@@ -181,8 +181,7 @@ class Campaign:
 
         Yields:
             The claim and anomaly kind of each claim's first failure, or of the first failure of each kind if the
-                campaign
-            runs all seeds.
+                campaign runs all seeds.
         """
         self._buffered[done.seed] = done
         while not self.is_over and (due := self._buffered.pop(self.seeds[self.taken], None)) is not None:

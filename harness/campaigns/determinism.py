@@ -1,10 +1,9 @@
 """Determinism check: run a plan repeatedly in this process and in a fresh one, and report the first difference.
 
 The repeats detect state that leaks between runs (through a module, a class or garbage, both before and after
-collection)
-and dependence on object identity or a clock. The fresh process has a different hash seed, user, home and time zone,
-which
-exposes iteration over sets of strings and dependence on the environment. This catches what the determinism guards miss.
+collection) and dependence on object identity or a clock. The fresh process has a different hash seed, user, home and
+time zone, which exposes iteration over sets of strings and dependence on the environment. This catches what the
+determinism guards miss.
 """
 
 from __future__ import annotations

@@ -4,8 +4,7 @@
         check_model(MyQueue(), calls)
 
 Each function runs a Hypothesis property test. On a violation it raises an `AssertionError` that names the broken rule
-and
-shows a minimal example. The active Hypothesis profile sets the number of examples.
+and shows a minimal example. The active Hypothesis profile sets the number of examples.
 """
 
 from __future__ import annotations

@@ -36,8 +36,7 @@ def check_contract(
     """Assert that a checker's verdict depends only on the content of the history.
 
     On generated histories, the checker must be deterministic and independent of process names. An upheld history must
-    stay
-    upheld if a read-only operation is removed, and a counterexample must be refuted when checked by itself.
+    stay upheld if a read-only operation is removed, and a counterexample must be refuted when checked by itself.
 
         check_contract(MyChecker(), Register(), renaming={1: 2, 2: 1})
 
@@ -124,8 +123,7 @@ def check_executor(
     """Assert that a linearizability checker agrees with a reference checker and gives valid evidence.
 
     On generated histories, the checker must be deterministic and return the reference's verdict. Each witness must pass
-    the
-    linear-time witness check, and the reference must also refute each counterexample.
+    the linear-time witness check, and the reference must also refute each counterexample.
 
         check_executor(MyFastSearch(Register()), Register())
 

@@ -25,10 +25,8 @@ def check_model(model: Model[Any], calls: st.SearchStrategy[Call] | None = None)
     """Assert that a model is a sequential specification that checkers can rely on.
 
     In every state that the generated calls reach, `step` must be deterministic and must not mutate the state. States
-    must be
-    hashable, results must be immutable JSON values, and `is_pure` must be correct. If they are defined, `accepts` must
-    agree
-    with `step`, and `explain` must return a string.
+    must be hashable, results must be immutable JSON values, and `is_pure` must be correct. If they are defined,
+    `accepts` must agree with `step`, and `explain` must return a string.
 
         check_model(MyQueue(), built(Call, st.just("put"), st.none(), st.integers(1, 3)) | st.just(Call("take")))
 

@@ -19,8 +19,7 @@ def run_property(test: Callable[[], None]) -> None:
     """Run a Hypothesis test, and fail with the smallest counterexample.
 
     The explain phase is skipped because it takes longer than all others, and the deadline is disabled because it fails
-    on a
-    busy machine. A flaky failure is reported as an ordinary one.
+    on a busy machine. A flaky failure is reported as an ordinary one.
     """
     phases = [phase for phase in settings().phases if phase is not Phase.explain]
     try:

@@ -217,8 +217,7 @@ def _cluster(jobs: int) -> Iterator[Any]:
     """Start a loopback cluster of `jobs` single-threaded processes with a fixed hash seed.
 
     By default, Dask permanently drops a worker that is not replaced within 15 seconds. That timeout is disabled,
-    because
-    repeated crashes or a busy machine would otherwise remove every worker.
+    because repeated crashes or a busy machine would otherwise remove every worker.
     """
     config = {
         "distributed.scheduler.allowed-failures": FAILURES_ALLOWED,

@@ -1,8 +1,7 @@
 """A worker process of the local executor: the parent's handle to it, and its main loop.
 
 The worker replies once per seed, in order. It publishes the position of its current seed in shared memory, so that
-after
-a crash the parent can determine which seed was running, if any.
+after a crash the parent can determine which seed was running, if any.
 """
 
 from __future__ import annotations
